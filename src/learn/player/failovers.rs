@@ -88,17 +88,17 @@ pub(crate) fn first_write(milestones: &Milestones, outage: Option<Span>) -> Opti
 }
 
 /// Returns the phases up to the promotion for a picture, which has no room for all names. The steps
-/// of a hand-over are drawn as one phase, and so are those of a sentinel from its election on.
+/// of a hand-over are drawn as one phase, and so are those of a sentinel after its election.
 pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
     let mut drawn: Vec<PhaseTime> = Vec::new();
     for time in milestones.outage_phases() {
         let phase = match time.phase {
             Phase::FirstWrite => continue,
             Phase::Request | Phase::Offset | Phase::CatchUp => Phase::Start,
-            Phase::Selection | Phase::Instruction | Phase::Promotion => Phase::Votes,
+            Phase::Selection | Phase::Instruction => Phase::Promotion,
             Phase::Detection => Phase::Agreement,
             Phase::Unknown if milestones.asked < Some(time.to) => Phase::Votes,
-            Phase::Wait | Phase::Unknown => Phase::Silence,
+            Phase::Unknown => Phase::Silence,
             phase => phase,
         };
         match drawn.last_mut() {
@@ -111,12 +111,8 @@ pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
 
 /// Returns the label of one of the [`drawn_phases`].
 pub(crate) fn label(phase: Phase, by_sentinels: bool) -> Localized {
-    match phase {
-        Phase::ElectionDelay => localized("delay", "等待"),
-        Phase::Votes if by_sentinels => localized("votes, promotion", "投票和提升"),
-        Phase::Start if !by_sentinels => localized("hand-over", "交接"),
-        _ => phase.name(),
-    }
+    let is_hand_over = phase == Phase::Start && !by_sentinels;
+    if is_hand_over { localized("hand-over", "交接") } else { phase.name() }
 }
 
 pub(crate) fn ink(phase: Phase) -> Ink {

@@ -25,6 +25,15 @@ impl Speed {
         self.simulated < self.real
     }
 
+    /// Returns a whole multiple of real time, or else a decimal fraction with one digit.
+    pub fn rounded(self) -> Speed {
+        let mut real = 1;
+        while self.simulated.max(1) * real < self.real {
+            real *= 10;
+        }
+        Speed { simulated: self.simulated * real / self.real, real }
+    }
+
     /// Returns the simulated time that passes in this much wall-clock time, rounded down.
     pub fn simulated_in(self, wall_clock: Dur) -> Dur {
         Dur(wall_clock.0 * self.simulated / self.real)

@@ -344,24 +344,33 @@ pub const KEYMAP: &[Binding] = keymap! {
     }
 };
 
-/// A key that runs a line of the console.
+/// Shows another of the run's failovers.
+pub(crate) const OTHER_FAILOVER: Key = key!((CTRL 'o'));
+
+/// A key that also works at the prompt. Most run a line of the console.
 pub(crate) struct LineKey {
     pub key: Key,
-    pub line: &'static str,
+    pub line: Option<&'static str>,
     pub group: Group,
     pub help: Localized,
 }
 
-pub(crate) const LINE_KEYS: [LineKey; 2] = [
+pub(crate) const LINE_KEYS: [LineKey; 3] = [
+    LineKey {
+        key: OTHER_FAILOVER,
+        line: None,
+        group: Group::Break,
+        help: localized("show another failover in the timeline", "在时间线上查看另一次故障转移"),
+    },
     LineKey {
         key: key!((CTRL 'g')),
-        line: coach::CHALLENGES,
+        line: Some(coach::CHALLENGES),
         group: Group::Break,
         help: localized("list the challenges of a sandbox", "列出沙盒的挑战"),
     },
     LineKey {
         key: key!((CTRL 'r')),
-        line: coach::REVIEW,
+        line: Some(coach::REVIEW),
         group: Group::Break,
         help: localized(
             "after an outage or a lost write, show what would have helped",
@@ -372,7 +381,7 @@ pub(crate) const LINE_KEYS: [LineKey; 2] = [
 
 /// Returns the console line that a key press runs, if any.
 pub(crate) fn line(event: KeyEvent) -> Option<&'static str> {
-    LINE_KEYS.iter().find(|it| it.key == Key::of(event)).map(|it| it.line)
+    LINE_KEYS.iter().find(|it| it.key == Key::of(event))?.line
 }
 
 /// The most useful keys while the cluster picture is shown.

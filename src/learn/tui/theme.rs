@@ -131,25 +131,33 @@ const fn hue(on_dark: ThemeTone, on_light: ThemeTone) -> Hue {
 }
 
 // The yellows among the 16 colours cannot be read on white.
-const ORANGE: Hue = hue(tone(0xE69F00, 214, Color::Yellow), tone(0x9C6500, 130, Color::Magenta));
-const SKY: Hue = hue(tone(0x56B4E9, 74, Color::LightCyan), tone(0x0B73B0, 25, Color::Blue));
-const GREEN: Hue = hue(tone(0x009E73, 36, Color::Green), tone(0x007A59, 29, Color::Green));
+const ORANGE: Hue = hue(tone(0xE69F00, 214, Color::Yellow), tone(0x8F5C00, 94, Color::Magenta));
+const SKY: Hue = hue(tone(0x56B4E9, 74, Color::LightCyan), tone(0x0A6CA6, 25, Color::Blue));
+const GREEN: Hue = hue(tone(0x1FB98A, 36, Color::Green), tone(0x007555, 22, Color::Green));
 const YELLOW: Hue = hue(tone(0xF0E442, 227, Color::LightYellow), tone(0x6B6400, 58, Color::Black));
-const BLUE: Hue = hue(tone(0x1A8CD8, 32, Color::LightBlue), tone(0x1F3FA8, 19, Color::LightBlue));
-const VERMILLION: Hue = hue(tone(0xD55E00, 166, Color::LightRed), tone(0xC03000, 160, Color::Red));
+const VIOLET: Hue =
+    hue(tone(0x9A8CFF, 141, Color::LightBlue), tone(0x4B36B8, 55, Color::LightBlue));
+const VERMILLION: Hue = hue(tone(0xFF7A4D, 209, Color::LightRed), tone(0xC03000, 124, Color::Red));
 const PURPLE: Hue =
     hue(tone(0xCC79A7, 175, Color::LightMagenta), tone(0xA03F78, 126, Color::LightMagenta));
 
 // Three shades that are easy to tell apart.
 const STRONG: Hue = hue(tone(0xFFFFFF, 231, Color::White), tone(0x000000, 16, Color::Black));
 const MEDIUM: Hue = hue(tone(0xB4B4B4, 249, Color::Gray), tone(0x444444, 238, Color::Black));
-const WEAK: Hue = hue(tone(0x80868E, 245, Color::DarkGray), tone(0x6A7077, 242, Color::DarkGray));
+const WEAK: Hue = hue(tone(0x8E939B, 246, Color::DarkGray), tone(0x62686F, 241, Color::DarkGray));
 const SHADES: [Hue; 3] = [STRONG, WEAK, MEDIUM];
 
 /// Colours of slot owners. Orange and vermillion are reserved for trouble.
-const OWNERS: [Hue; 6] = [SKY, GREEN, PURPLE, BLUE, YELLOW, MEDIUM];
-const HUES: [Hue; 10] =
-    [ORANGE, SKY, GREEN, YELLOW, BLUE, VERMILLION, PURPLE, STRONG, MEDIUM, WEAK];
+const OWNERS: [Hue; 6] = [SKY, GREEN, PURPLE, YELLOW, VIOLET, MEDIUM];
+/// The grounds of cards and columns, and of bars. A terminal with 16 colours has none that are
+/// faint enough.
+const PANEL: Hue = hue(tone(0x23272F, 235, Color::Reset), tone(0xEFF1F4, 255, Color::Reset));
+const BARS: [Hue; 2] = [
+    hue(tone(0x3A3F48, 237, Color::Reset), tone(0xDADEE4, 253, Color::Reset)),
+    hue(tone(0x525860, 240, Color::Reset), tone(0xBFC5CE, 250, Color::Reset)),
+];
+const INKS: [Hue; 10] =
+    [ORANGE, SKY, GREEN, YELLOW, VIOLET, VERMILLION, PURPLE, STRONG, MEDIUM, WEAK];
 
 /// The background and the text of a screen that paints its own.
 const PAINTED_GROUND: ThemeTone = tone(0x16191D, 233, Color::Black);
@@ -173,16 +181,23 @@ impl Background {
         let depth = theme.depth;
         for cell in &mut buffer.content {
             if self == Background::Light {
-                let hue = HUES.iter().find(|hue| hue.on_dark.at(depth) == cell.fg);
-                cell.fg = hue.map_or(cell.fg, |hue| hue.on_light.at(depth));
+                cell.fg = on_light(cell.fg, &INKS, depth);
+                cell.bg = on_light(cell.bg, &[PANEL, BARS[0], BARS[1]], depth);
             } else {
-                cell.bg = PAINTED_GROUND.at(depth);
+                if cell.bg == Color::Reset {
+                    cell.bg = PAINTED_GROUND.at(depth);
+                }
                 if cell.fg == Color::Reset {
                     cell.fg = PAINTED_TEXT.at(depth);
                 }
             }
         }
     }
+}
+
+fn on_light(colour: Color, hues: &[Hue], depth: Depth) -> Color {
+    let hue = hues.iter().find(|hue| hue.on_dark.at(depth) == colour);
+    hue.map_or(colour, |hue| hue.on_light.at(depth))
 }
 
 impl Theme {
@@ -237,6 +252,33 @@ impl Theme {
             Ink::Voice => self.hue(if grey { STRONG } else { YELLOW }),
             Ink::Node(i) if grey => self.hue(SHADES[i % SHADES.len()]),
             Ink::Node(i) => self.hue(OWNERS[i % OWNERS.len()]),
+        }
+    }
+
+    /// Returns the style of text on a block in the colour of `ink`.
+    pub(super) fn solid(self, ink: Ink) -> Style {
+        self.style(ink).not_underlined().reversed()
+    }
+
+    /// Returns the ground of a card or a column. It may be the terminal's own.
+    pub(super) fn panel(self) -> Color {
+        if self.shows_colours() { PANEL.on_dark.at(self.depth) } else { Color::Reset }
+    }
+
+    /// Returns the style of a part of a bar. It differs from that of its neighbours.
+    pub(super) fn bar(self, index: usize) -> Style {
+        match self.panel() {
+            Color::Reset if index.is_multiple_of(2) => self.hue(MEDIUM).reversed(),
+            Color::Reset => Style::new(),
+            _ => Style::new().bg(BARS[index % BARS.len()].on_dark.at(self.depth)),
+        }
+    }
+
+    /// Returns what turns a part of a bar into the part that has filled up.
+    pub(super) fn progress(self) -> Style {
+        match self.panel() {
+            Color::Reset => self.solid(Ink::Accent).underlined(),
+            _ => Style::new().fg(Color::Reset).bg(Color::Reset).reversed(),
         }
     }
 
@@ -331,13 +373,16 @@ mod tests {
         let inks = [Text, Strong, Faint, Accent, Good, Warn, Bad, Paused, Voice];
         let mut weak = Vec::new();
         for ink in inks.into_iter().chain((0..OWNERS.len()).map(Ink::Node)) {
-            let mut buffer = Buffer::with_lines([theme.line("x", ink)]);
+            let on_panel = theme.style(ink).bg(theme.panel());
+            let mut buffer =
+                Buffer::with_lines([theme.line("x", ink), Line::styled("x", on_panel)]);
             background.adapt(theme, &mut buffer);
-            let cell = &buffer[(0, 0)];
-            let fg = luminance(if cell.fg == Color::Reset { text } else { cell.fg });
-            let bg = luminance(if cell.bg == Color::Reset { ground } else { cell.bg });
-            if (fg.max(bg) + 0.05) / (fg.min(bg) + 0.05) < 4.5 {
-                weak.push(ink);
+            for cell in &buffer.content {
+                let fg = luminance(if cell.fg == Color::Reset { text } else { cell.fg });
+                let bg = luminance(if cell.bg == Color::Reset { ground } else { cell.bg });
+                if (fg.max(bg) + 0.05) / (fg.min(bg) + 0.05) < 4.5 {
+                    weak.push(ink);
+                }
             }
         }
         weak

@@ -8,7 +8,7 @@ use crate::analysis::explain::RunningPromotions;
 use crate::base::{Dur, Error, Lang, SimTime};
 use crate::learn::player::adviser::{Consultation, needs_time};
 use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::stage::{self, rewind_to_short_phase};
+use crate::learn::player::stage::{self, Scene, look_ahead, rewind_to_command};
 use crate::learn::player::{accounts::Accounts, failovers, narration};
 use crate::scenario::console::steps;
 use crate::trace::Level;
@@ -18,8 +18,6 @@ use crate::world::{probe::lanes::Lanes, time_travel::Timeline};
 
 /// Writes are counted ahead of the present in steps of this length.
 const COUNT_AHEAD: Dur = Dur::secs(2);
-/// The record reaches at least this far beyond the present.
-const LOOK_AHEAD: Dur = Dur::ms(300);
 /// The least and the most time between two checks of whether a command has finished.
 const COMMAND_STEP: Dur = Dur::ms(1);
 const CHECK_PERIOD: Dur = Dur::ms(20);
@@ -65,12 +63,13 @@ impl BranchTimelines {
         self.ahead.seek_at_most(end, events);
     }
 
-    fn record_beyond(&mut self, t: SimTime) {
-        if let Some(behind) = &mut self.behind
-            && behind.known_to() < t + LOOK_AHEAD
-        {
-            // Twice as far, so that the next frames need no such seek.
-            behind.seek(t + LOOK_AHEAD * 2);
+    /// Lets both records reach further towards `until`, and leaves the shown timeline where it is.
+    fn look_ahead(&mut self, until: SimTime) {
+        let shown = self.shown_mut();
+        look_ahead(shown, until, u64::MAX);
+        let known = shown.known_to();
+        if self.ahead.known_to() < known {
+            self.ahead.seek(known);
         }
     }
 
@@ -231,20 +230,23 @@ impl Branch {
         timeline
     }
 
-    /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
+    /// Plays from `from` to `to`, or only until a command begins a failover. Returns the time that
+    /// it reaches.
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
         let timeline = self.timelines.shown_mut();
         timeline.seek(to);
-        rewind_to_short_phase(timeline, from);
+        rewind_to_command(timeline, from);
         timeline.now()
     }
 
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
     pub fn prepare(&mut self, t: SimTime) {
-        // The stage draws a message only if the record has its arrival.
-        self.timelines.record_beyond(t);
         self.seek(t);
-        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
+        loop {
+            failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
+            let Some(until) = Scene::new(self.moment(Lang::En)).foresight() else { break };
+            self.timelines.look_ahead(until);
+        }
         if self.accounts.clients() > 0 {
             self.count_to(t);
         }
@@ -268,15 +270,9 @@ impl Branch {
     }
 
     /// Returns the moment for which the branch has been prepared.
-    pub fn moment(&self, lang: Lang, message_time: Dur) -> stage::RunMoment<'_> {
+    pub fn moment(&self, lang: Lang) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();
-        stage::RunMoment {
-            timeline,
-            lanes: &self.lanes,
-            accounts: &self.accounts,
-            lang,
-            message_time,
-        }
+        stage::RunMoment { timeline, lanes: &self.lanes, accounts: &self.accounts, lang }
     }
 
     /// Like [`Branch::moment`], for the coach.

@@ -9,8 +9,7 @@ use crate::learn::player::adviser::SheetEntry;
 use crate::learn::player::path::Card;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{
-    Cue, Guide, PacketChoice, PhaseCaption, Scene, Situation, Span, StageFrame, StageTable,
-    visible_time,
+    Cue, FigureRoom, Guide, Pace, PacketChoice, Scene, Situation, Span, StageFrame, StageTable,
 };
 use crate::scenario::lesson::pointer::Pointer;
 
@@ -30,6 +29,9 @@ pub(super) struct ViewOptions {
     /// The speed that the reader has chosen instead of the automatic one.
     pub speed: Option<Speed>,
     pub packet: Option<PacketChoice>,
+    pub room: FigureRoom,
+    /// See [`Cue::failover`].
+    pub failover: Option<usize>,
     /// See [`Cue::stopped_for`].
     pub stopped_for: Dur,
     /// Whether to do without the reruns that mark protected masters.
@@ -44,6 +46,8 @@ impl ViewOptions {
             is_lesson: card.is_some(),
             selected: self.selected.unwrap_or(0),
             packet: self.packet,
+            room: self.room,
+            failover: self.failover,
             stopped_for: self.stopped_for,
             ..card.map(|card| card.cue.clone()).unwrap_or_default()
         }
@@ -57,8 +61,7 @@ pub(super) struct PageFrame {
     t: i64,
     pub stage: PageStage,
     points: Vec<String>,
-    pub speed: Option<Speed>,
-    phase: Option<PhaseCaption>,
+    pub pace: Option<PagePace>,
     card: Option<Card>,
     guide: Vec<Span>,
     situation: &'static str,
@@ -69,6 +72,15 @@ pub(super) struct PageFrame {
     actions: Vec<Value>,
     is_unfinished: bool,
     prompt_node: usize,
+}
+
+/// A [`Pace`], with its times as the page counts them.
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct PagePace {
+    pub speed: Speed,
+    pub until: i64,
+    next_phase: i64,
 }
 
 #[derive(Serialize)]
@@ -90,7 +102,7 @@ impl Session {
         let is_unfinished = wants_marks && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
         let cue = options.cue(card.as_ref());
         let branch = self.branch();
-        let (scene, speed) = self.paced_scene(options.speed, &cue);
+        let (scene, pace) = self.paced_scene(options.speed, &cue);
         let actions = match options.selected {
             Some(node) if !cue.is_blind => {
                 node_buttons(branch.current_timeline().world(), node, lang)
@@ -109,8 +121,11 @@ impl Session {
             t: branch.relative(t),
             stage: page_stage(stage, options.selected, lang),
             points: cue.pointers.iter().map(Pointer::to_string).collect(),
-            speed,
-            phase: if card.is_none() { scene.phase_caption() } else { None },
+            pace: pace.map(|Pace { speed, until, next_phase }| PagePace {
+                speed,
+                until: branch.relative(until),
+                next_phase: branch.relative(next_phase),
+            }),
             card,
             guide,
             situation,
@@ -124,16 +139,12 @@ impl Session {
         }
     }
 
-    /// Returns the scene, and the speed that it asks for. The speed decides how long messages are
-    /// visible, so a scene that gets the slow motion it asks for is built again.
-    fn paced_scene(&self, chosen: Option<Speed>, cue: &Cue) -> (Scene<'_>, Option<Speed>) {
-        let scene_at = |speed| Scene::new(self.branch().moment(self.lang, visible_time(speed)));
-        let scene = scene_at(chosen.unwrap_or(Speed::REAL_TIME));
-        let wanted = if cue.is_blind { None } else { scene.speed() };
-        match wanted {
-            Some(speed) if speed.is_slow_motion() && chosen.is_none() => (scene_at(speed), wanted),
-            _ => (scene, wanted),
-        }
+    /// Returns the scene, and the pace that it asks for.
+    fn paced_scene(&self, chosen: Option<Speed>, cue: &Cue) -> (Scene<'_>, Option<Pace>) {
+        let mut scene = Scene::new(self.branch().moment(self.lang));
+        let pace = if cue.is_blind { None } else { scene.pace(!cue.is_lesson) };
+        scene.play_at(chosen.or(pace.map(|pace| pace.speed)).unwrap_or(Speed::REAL_TIME));
+        (scene, pace)
     }
 
     /// Like [`Session::frame`], with all the time that it needs.

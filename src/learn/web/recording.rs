@@ -2,14 +2,17 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Session, branch::Branch, frame::ViewOptions};
+use super::{
+    Session,
+    branch::Branch,
+    frame::{PagePace, ViewOptions},
+};
 use crate::base::{Dur, SimTime};
-use crate::learn::player::speed::Speed;
-use crate::learn::player::stage::{ArrowKind, StageFrame};
+use crate::learn::player::stage::StageFrame;
 use crate::trace::Level;
 
 /// The wall-clock time between frames while the stage sets the speed, as it does in a failover.
-const BUSY_PERIOD: Dur = Dur::ms(100);
+const BUSY_PERIOD: Dur = Dur::ms(200);
 /// The number of such frames, and of frames for headlines, after which only periodic ones follow.
 const MAX_BUSY_FRAMES: usize = 800;
 /// The shortest time between periodic frames, and between frames for headlines.
@@ -17,6 +20,8 @@ const PERIOD: Dur = Dur::ms(500);
 const HEADLINES_APART: Dur = Dur::ms(50);
 /// The maximum number of periodic frames. In long runs, they are further apart than [`PERIOD`].
 const MAX_PERIODS: u64 = 240;
+/// The most writes on the slot map of a frame.
+const MAX_WRITES: usize = 12;
 /// With more nodes, only the last frame marks the protected masters. The reruns behind the marks
 /// cost about the third power of the size.
 pub(crate) const MAX_NODES_WITH_MARKS: usize = 9;
@@ -45,7 +50,7 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
             return Some(text + "]");
         }
         text.push(',');
-        t = schedule.next_after(t, frame.speed, session.branch_mut());
+        t = schedule.next_after(t, frame.pace, session.branch_mut());
     }
 }
 
@@ -67,8 +72,8 @@ impl FrameSchedule {
         FrameSchedule { end, period, headlines, busy_frames: 0 }
     }
 
-    /// Returns the time of the frame after the one at `t`, whose stage asks for `speed`.
-    fn next_after(&mut self, t: SimTime, speed: Option<Speed>, branch: &mut Branch) -> SimTime {
+    /// Returns the time of the frame after the one at `t`, whose stage asks for `pace`.
+    fn next_after(&mut self, t: SimTime, pace: Option<PagePace>, branch: &mut Branch) -> SimTime {
         let periodic = self.end.min(t + self.period);
         if self.busy_frames >= MAX_BUSY_FRAMES {
             return periodic;
@@ -77,8 +82,9 @@ impl FrameSchedule {
         if let Some(&headline) = self.headlines.get(self.headlines.partition_point(|at| *at <= t)) {
             next = next.min(headline.max(t + HEADLINES_APART));
         }
-        if let Some(speed) = speed {
+        if let Some(PagePace { speed, until, .. }) = pace {
             next = next.min(t + speed.simulated_in(BUSY_PERIOD).max(Dur::us(1)));
+            next = next.min(branch.absolute(until));
         }
         let reached = branch.play(t, next);
         self.busy_frames += usize::from(reached < periodic);
@@ -86,12 +92,10 @@ impl FrameSchedule {
     }
 }
 
-/// Frames are too far apart for packets, and for the dots that keep flowing along links.
+/// Frames are too far apart for packets, and a few writes show as much as many.
 fn remove_traffic(stage: &mut StageFrame) {
     stage.packets.clear();
-    for arrow in stage.arrows.iter_mut().filter(|arrow| arrow.kind != ArrowKind::Message) {
-        arrow.way = None;
-    }
+    stage.writes.drain(..stage.writes.len().saturating_sub(MAX_WRITES));
 }
 
 /// Returns the parts of `stage` that differ from `shown`, and updates `shown`.

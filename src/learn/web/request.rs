@@ -67,11 +67,13 @@ impl Session {
             speed: speed(&request["speed"]),
             stopped_for: Dur::ms(request["stoppedFor"].as_u64().unwrap_or(0)),
             packet: serde_json::from_value(request["packet"].clone()).ok(),
+            room: serde_json::from_value(request["room"].clone()).unwrap_or_default(),
+            failover: request["failover"].as_u64().map(|index| index as usize),
             skips_protection: false,
         })
     }
 
-    /// Returns the frame at `t`. If the page is playing from `since`, a vote may stop it earlier.
+    /// Returns the frame at `t`. If the page is playing from `since`, a command may stop it earlier.
     fn see(&mut self, since: Option<i64>, t: SimTime, options: ViewOptions) -> Value {
         let branch = self.branch_mut();
         let reached = match since {

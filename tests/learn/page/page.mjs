@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
-import { flaws, walk } from "./lessons.mjs";
+import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
 
 const [engine, program, scratch, book] = process.argv.slice(4);
 const isServed = engine === "served";
+const PROJECTOR = { width: 1920, height: 1080 };
 const state = `${scratch}/state`;
 const progressFile = `${state}/slotscope/lessons`;
 const home = isServed ? (await serve(program, state)).address : pageOnDisk;
@@ -77,7 +78,7 @@ wasmStep("the first picture needs no engine", async () => {
   await page.route("**/engine.js", () => {});
   await page.goto(home, { waitUntil: "commit" });
   await page.waitForFunction(() => document.querySelectorAll(".actor").length === 7);
-  assert.match(await text(page, "#maps"), /hash slots from 0.*5461/s);
+  assert.match(await text(page, "#slots"), /Hash slots.*5461/s);
   assert.match(await text(page, "header"), /Redis Cluster, simulated/);
   await page.close();
   const context = await browser.newContext({ javaScriptEnabled: false });
@@ -131,16 +132,18 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor();
   assert.match(await text(page, "#slow"), /slower/);
   await page.locator("#arrows .label", { hasText: "yes" }).first().waitFor();
-  await page.locator('#lanes [title^="n5 replaces n2"]').waitFor();
+  await page.locator("#timeline h3", { hasText: "n5 replaced n2" }).waitFor();
   await page.keyboard.press("Escape");
   await buttonNamed(page, "Lesson 18 explains this").waitFor();
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
-  const phases = await page.locator(".phase b").allInnerTexts();
-  assert.deepEqual(phases, ["silence", "agreement", "delay", "votes", "first write"]);
+  const phases = await page.locator(".phase .name").allTextContents();
+  assert.match(phases.join(), /^1 silence,2 agreement,3 (election )?delay,4 votes$/);
+  const lanes = await page.locator(".lane").allTextContents();
+  assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*✓[^]*^n5.*●[^]*^app.*×/m);
 
   // The timeline and both comparisons agree about the outage.
   await goToSecond(page, 60);
-  const [, outage] = /: (.*)/.exec(await page.locator("#lanes .name").last().getAttribute("title"));
+  const [, outage] = /outage of (.*)/.exec(await text(page, "#timeline h3"));
   await page.waitForFunction(() => tried.by.size === 7);
   await settled(page);
   assert.match(await text(page, "#branches"), new RegExp(`longest outage\\s+none\\s+${outage}`));
@@ -163,6 +166,87 @@ async function clickByHand(page, locator, across, down) {
   await drawn(page);
 }
 
+const TWO_FAILOVERS = "#run=cluster/sandbox&do=1+kill+n1&do=20+kill+n2&t=45";
+
+step("the reader chooses among failovers, until their number changes", async () => {
+  const page = await open(home + TWO_FAILOVERS);
+  const title = () => text(page, "#timeline .title");
+  assert.match(await title(), /n5 replaced n2.*2 of 2/s);
+  await clickOn(page, buttonNamed(page, "Earlier failover"));
+  assert.match(await title(), /n4 replaced n1.*1 of 2/s);
+  await page.evaluate(() => perform("kill n3"));
+  await goToSecond(page, 70);
+  assert.match(await title(), /n6 replaced n3.*3 of 3/s);
+  await page.close();
+});
+
+/**
+ * Kills n1 and plays until it is replaced, on a clock of its own so that the speed of the computer
+ * does not matter. Calls `look` with each picture. It runs in the page.
+ */
+async function watchFailover(look) {
+  const STEP_MS = 100;
+  const seen = [];
+  await perform("kill n1");
+  play(true);
+  while (view.frame.stage.timeline.now !== null || view.frame.pace) {
+    advance(advance.at + STEP_MS);
+    draw();
+    seen.push({
+      ms: STEP_MS * (seen.length + 1),
+      picture: $("slots").innerHTML + $("picture").innerHTML,
+      title: inside($("timeline"), "h3").textContent,
+      note: $("note").textContent,
+      places: look(),
+    });
+    if (seen.length > 600) break;
+  }
+  play(false);
+  return seen;
+}
+
+for (const [run, viewport] of [
+  ["cluster/sandbox", PROJECTOR],
+  ["cluster/sandbox", PHONE],
+  ["sentinel/sandbox", PROJECTOR],
+  ["sentinel/sandbox", PHONE],
+]) {
+  step(`a failover is never still and moves no card (${run}, ${viewport.width})`, async () => {
+    const page = await visit(`${home}#run=${run}&t=1`, { viewport });
+    const places = await page.evaluate(cardPlaces);
+    const seen = await page.evaluate(`(${watchFailover})(${cardPlaces})`);
+    let changed = { ms: 0 };
+    for (const moment of seen) {
+      assert.deepEqual(moment.places, places, `a card has moved after ${moment.ms} ms`);
+      assert.ok(moment.ms - changed.ms <= 1000, `the picture is still from ${changed.ms} ms on`);
+      if (moment.picture !== changed.picture) changed = moment;
+      if (moment.note.includes("Challenge done")) assert.match(moment.title, /replaced n1/);
+    }
+    const { ms, title, note } = seen.at(-1);
+    assert.match(title, /replaced n1/);
+    if (run.startsWith("cluster")) assert.match(note, /Challenge done/);
+    assert.ok(ms <= 40_000, `${ms} ms`);
+    console.log(`  it takes ${ms / 1000} s to watch`);
+    await page.close();
+  });
+}
+
+step("Enter skips to the next phase of a failover", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=1.1`);
+  const phases = await page.evaluate(() => {
+    const phases = [];
+    play(true);
+    for (let i = 0; i < 2; i++) {
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
+      draw();
+      phases.push(document.querySelector(".phase.current .name").textContent[0]);
+    }
+    return phases;
+  });
+  assert.deepEqual(phases, ["2", "3"]);
+  await page.close();
+});
+
 step("every click counts while the clock runs", async () => {
   const page = await open(home);
   await page.waitForFunction(() => view.playing && view.t > 0);
@@ -175,13 +259,11 @@ step("every click counts while the clock runs", async () => {
   }
   assert.equal(selected, 100);
 
-  // The label of a phase moves, and its time changes in every frame.
-  await page.evaluate(() => perform("kill n1"));
-  const phase = page.locator(".phase time").first();
-  await phase.waitFor();
-  await page.waitForFunction(() => view.t > view.info.actions[0][0] + 1e6);
-  await clickByHand(page, phase, 0.5, 0.5);
-  assert.ok(await page.evaluate(() => view.t < view.info.actions[0][0] + 1e6));
+  // The timeline changes in every frame, and its buttons still work.
+  await follow(page, TWO_FAILOVERS.replace("t=45", "t=22"));
+  await page.evaluate(() => play(true));
+  await clickByHand(page, buttonNamed(page, "Earlier failover"), 0.5, 0.5);
+  assert.match(await text(page, "#timeline h3"), /n4 replaced n1/);
   await page.close();
 });
 
@@ -220,6 +302,7 @@ step("with reduced motion, nothing moves by itself", async () => {
 step("the guide says why two dead masters are not replaced", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
   assert.match(await text(page, "#guide"), /needs 2 of the 3 masters, but only 1 can vote/);
+  assert.match(await text(page, "#missing"), /^No failover: /);
   await page.close();
 });
 
@@ -283,6 +366,7 @@ step("a partition is a wall, with each client on its side", async () => {
       return [hosts.sort(), view.frame.stage.wall.sides.flat().sort()];
     });
   assert.deepEqual(await walled(), [[0], [0]]);
+  assert.match(await page.locator(".label.walled").textContent(), /cut off/);
   await follow(page, "#run=incidents/partition-without-min-replicas&t=10");
   assert.deepEqual(...(await walled()));
   await page.close();
@@ -337,7 +421,8 @@ async function clickOn(page, locator) {
 }
 
 step("a click opens a packet, and reduced motion hides those that move", async () => {
-  const page = await visit(`${home}#run=cluster/sandbox&t=3.1`, { reducedMotion: "reduce" });
+  const address = `${home}#run=cluster/sandbox&t=3.1&node=n1&as=n1`;
+  const page = await visit(address, { reducedMotion: "reduce" });
   assert.equal(await page.locator("#mesh path").count(), 5);
   await clickOn(page, page.locator(".packet .target").last());
   assert.match(await text(page, ".figure.lit"), /P[IO]NG n\d → n\d[^]*gossip\s+n\d is fine/);
@@ -348,16 +433,19 @@ step("a click opens a packet, and reduced motion hides those that move", async (
   await page.close();
 });
 
-step("on a projector, the stage is large and its axis can be dragged", async () => {
-  const viewport = { width: 1920, height: 1080 };
-  const page = await visit(`${home}#run=cluster/sandbox&t=8`, { viewport });
-  assert.ok((await page.locator("#cards").boundingBox()).height > viewport.height * 0.4);
-  const { x, y, width } = await page.locator("#scale").boundingBox();
+step("on a projector, the stage is large and the time can be dragged", async () => {
+  const address = `${home}#run=cluster/sandbox&do=1+kill+n1&t=20`;
+  const page = await visit(address, { viewport: PROJECTOR });
+  const least = { "#maps": 0.08, "#cards": 0.28, "#timeline": 0.3 };
+  for (const [part, share] of Object.entries(least)) {
+    assert.ok((await page.locator(part).boundingBox()).height > PROJECTOR.height * share, part);
+  }
+  const { x, y, width } = await page.locator("#scrub").boundingBox();
   await page.mouse.move(x + width * 0.8, y + 8);
   await page.mouse.down();
-  await page.mouse.move(x + width * 0.3, y + 8, { steps: 4 });
+  await page.mouse.move(x + width * 0.5, y + 8, { steps: 4 });
   await page.mouse.up();
-  assert.ok(Math.abs((await page.evaluate(() => view.t)) - 3e6) < 1e5);
+  assert.ok(Math.abs((await page.evaluate(() => view.t / view.info.end)) - 0.5) < 0.01);
   await page.close();
 });
 
@@ -406,7 +494,7 @@ step("the dial changes the outage, and a link keeps it", async () => {
   const outage = async (page) => {
     await page.waitForFunction(() => !view.goal);
     await drawn(page);
-    return page.locator("#lanes .name").last().getAttribute("title");
+    return text(page, "#timeline h3");
   };
   const before = await outage(page);
   await buttonNamed(page, "10 s").click();
@@ -539,8 +627,7 @@ wasmStep("the engine is small", () => {
 });
 
 step("a failover plays, and its speed is printed", async () => {
-  const viewport = { width: 1920, height: 1080 };
-  const page = await visit(`${home}#run=cluster/sandbox&t=1`, { viewport });
+  const page = await visit(`${home}#run=cluster/sandbox&t=1`, { viewport: PROJECTOR });
   const { speed, gaps } = await page.evaluate(async () => {
     await perform("kill n1");
     play(true);

@@ -81,11 +81,20 @@ fn leads_sentinels_without_a_quorum_back_to_health() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
     user.enter("kill n1 s1 s2");
-    // Nobody has to ask once the outage is overdue.
-    user.wait(10.0).sees_no("Left alone").until("Left alone, it does not recover");
+    // The timeline says what is missing, and stays until the user asks.
+    user.until("Blocked: ").wait(30.0).sees_no("Left alone").sees("Type “advise”");
+    user.enter("advise").until("Left alone, it does not recover");
     let (typed, lost) = follow_plan(&mut user);
     assert_eq!(lost, 0);
     assert!(typed.iter().any(|line| line == "start s1"), "{typed:?}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn nobody_has_to_ask_once_an_outage_without_a_failover_is_overdue() {
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).enter("n1> CONFIG SET min-replicas-to-write 2");
+    user.wait(5.0).sees_no("Left alone").until("Left alone, it does not recover");
 }
 
 #[test]

@@ -396,7 +396,9 @@ fn a_blind_stage_shows_what_any_reply_has_revealed() {
     for command in ["slots", "shards"] {
         let mut learner = Learner::built_in("7");
         learner.type_in("L").sees("unknown until").type_in(&format!("cluster {command}\n"));
-        learner.sees("n1 at 3.0 s").sees("█ n3 █");
+        let screen = learner.sees("n1 at 3.0 s").screen();
+        let map = screen.lines().find(|row| row.contains("n1 at 3.0 s")).expect("a map");
+        assert!(map.contains(" n2 ") && map.contains(" n3"), "{screen}");
     }
 }
 

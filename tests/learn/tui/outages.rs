@@ -75,7 +75,7 @@ fn assert_same_outages(name: &str) {
         let Some(to) = to else { continue };
         let after = screen_at(&mut model, to.0 / 1000 + 1);
         // A scenario's narration takes the place of the caption.
-        let figures = ["again after", "replaces"].map(|words| {
+        let figures = ["again after", "replaced"].map(|words| {
             after.lines().any(|row| row.contains(words) && row.contains(&about(length)))
         });
         assert!(figures.contains(&true), "{name}: no outage of {length}\n{after}");
@@ -114,9 +114,9 @@ fn the_stage_has_the_outages_of_run() {
 #[test]
 fn a_successor_that_refuses_writes_does_not_end_the_outage() {
     let mut model = wide_player(&fixture("refuses"));
-    let caption = ["n4 is refusing writes", "NOREPLICAS", "17 s…", "writes down"];
+    let caption = ["n4 is refusing writes", "NOREPLICAS", "goes on: 17 s", "writes down"];
     assert_shows(&mut model, 20_000, &caption);
-    assert_shows(&mut model, 21_000, &["n4 replaces n1: 18 s…"]);
+    assert_shows(&mut model, 21_000, &["n4 replaced n1, but the outage goes on: 18 s"]);
     key(&mut model, KeyCode::Tab);
     assert_shows(&mut model, 22_000, &["n1 → n4  outage 19 s…"]);
 }
@@ -125,9 +125,17 @@ fn a_successor_that_refuses_writes_does_not_end_the_outage() {
 fn says_why_no_replica_takes_over() {
     let stuck = "n1 is down, and the replica n4 has";
     let mut model = wide_player(&fixture("no-failover"));
-    assert_shows(&mut model, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
+    assert_shows(
+        &mut model,
+        20_000,
+        &[stuck, "cluster-replica-no-failover", "Blocked: ", "silent for 17.0 s"],
+    );
     let mut model = wide_player(&fixture("priority-0"));
-    assert_shows(&mut model, 20_000, &["n1 is down, and the replica", "priority", "outage 19 s…"]);
+    assert_shows(
+        &mut model,
+        20_000,
+        &["n1 is down, and the replica", "priority", "silent for 19.0 s"],
+    );
 }
 
 #[test]
@@ -137,20 +145,20 @@ fn a_failover_that_will_succeed_is_never_called_stuck() {
         for ms in (7_500..11_500).step_by(sweep::choose(250, 20)) {
             let screen = screen_at(&mut model, ms);
             assert!(
-                !screen.contains("stuck") && !screen.contains("what to do"),
+                !screen.contains("Blocked") && !screen.contains("what to do"),
                 "{name} at {ms} ms:\n{screen}"
             );
         }
-        assert_shows(&mut model, 13_000, &["replaces n1"]);
+        assert_shows(&mut model, 13_000, &["replaced n1"]);
     }
 }
 
 #[test]
 fn a_hang_and_the_kill_that_follows_are_one_silence() {
     let mut model = wide_player(&fixture("hang-then-kill"));
-    assert_shows(&mut model, 10_000, &["n1 is frozen", "silence 5 s…"]);
+    assert_shows(&mut model, 10_000, &["n1 is frozen", "silence 5 s"]);
     assert_shows(&mut model, 20_100, &["silence 15.1 s"]);
-    assert_shows(&mut model, 30_000, &["n4 replaces n1: 21.6 s"]);
+    assert_shows(&mut model, 30_000, &["n4 replaced n1 after an outage of 21.6 s"]);
 }
 
 #[test]
@@ -164,7 +172,7 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
         4_000,
         &["Writes succeeded again after 2.00 s, in which n2 paused writes."],
     );
-    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "outage 1.50 s"]);
+    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "n2 holds writes: 1.50 s…"]);
 }
 
 #[test]

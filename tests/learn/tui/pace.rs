@@ -4,6 +4,7 @@
 
 use ratatui::crossterm::event::KeyCode;
 use slotscope::scenario::lesson::Lang;
+use slotscope::tui::lesson::wrap::width;
 
 use super::session::Visitor;
 use crate::support::sweep;
@@ -15,22 +16,38 @@ fn caption(user: &Visitor) -> String {
     Vec::from_iter(screen.lines().filter_map(|row| row.strip_prefix(" ┃ "))).join(" ")
 }
 
-/// Returns the ports of the nodes in each row of the screen.
-fn places_of_nodes(user: &Visitor) -> Vec<String> {
-    let ports = |row: &str| row.split(" :").skip(1).flat_map(|it| it.chars().take(4)).collect();
-    user.screen().lines().map(ports).collect()
+/// Returns the row and the column of each node's port.
+fn places_of_nodes(screen: &str) -> Vec<(usize, usize)> {
+    let mut places = Vec::new();
+    for (y, row) in screen.lines().enumerate() {
+        let is_port = |(at, _): &(usize, &str)| row[at + 2..].starts_with(['2', '6', '7']);
+        places
+            .extend(row.match_indices(" :").filter(is_port).map(|(at, _)| (y, width(&row[..at]))));
+    }
+    places
 }
 
-/// Returns each caption before the final one, with the seconds for which it was shown.
+/// Returns each caption before the final one, with the seconds for which it was shown. Checks that
+/// no node moves, and that the picture below the clock is never still for more than a second.
 fn captions_of_failover(user: &mut Visitor) -> Vec<(String, f64)> {
     let mut shown: Vec<(String, f64)> = Vec::new();
-    let places = places_of_nodes(user);
+    let places = places_of_nodes(&user.screen());
+    assert_eq!(places.len(), 6, "{}", user.screen());
+    let mut pictures: Vec<String> = Vec::new();
     for _ in 0..1000 {
         let text = caption(user);
-        assert_eq!(places_of_nodes(user), places, "{}", user.screen());
+        let screen = user.screen();
         if text.contains("Enter") {
+            let stills = pictures.chunk_by(|a, b| a == b);
+            let longest = stills.max_by_key(|still| still.len()).expect("a frame");
+            let seconds = longest.len() as f64 * FRAME_SECONDS;
+            println!("still for at most {seconds:.1} s");
+            assert!(seconds <= 1.0, "still for {seconds} s:\n{}", longest[0]);
             return shown;
         }
+        assert_eq!(places_of_nodes(&screen), places, "{screen}");
+        assert!(!screen.contains("Challenge done") || screen.contains("replaced n1"), "{screen}");
+        pictures.push(Vec::from_iter(screen.lines().skip(1)).join("\n"));
         match shown.last_mut() {
             Some((last, seconds)) if *last == text => *seconds += FRAME_SECONDS,
             _ => shown.push((text, FRAME_SECONDS)),
@@ -49,12 +66,18 @@ fn words(text: &str) -> f64 {
 #[ignore = "slow: .ci/run long"]
 fn each_caption_of_a_failover_can_be_read() {
     for (sandbox, terms) in [("cluster", ["PFAIL", "FAIL"]), ("sentinel", ["SDOWN", "ODOWN"])] {
-        for (lang, delay) in sweep::every(2, [(Lang::En, 1.0), (Lang::En, 4.3), (Lang::Zh, 2.5)]) {
-            let mut user = Visitor::new(lang, (80, 24));
+        let visits = [
+            (Lang::En, 1.0, (80, 24)),
+            (Lang::En, 4.3, (80, 24)),
+            (Lang::Zh, 2.5, (80, 24)),
+            (Lang::En, 3.1, (160, 45)),
+        ];
+        for (lang, delay, size) in sweep::every(2, visits) {
+            let mut user = Visitor::new(lang, size);
             let shown = captions_of_failover(user.enter(sandbox).wait(delay).enter("kill n1"));
             let total: f64 = shown.iter().map(|(_, seconds)| seconds).sum();
             println!("{sandbox}, {lang:?}: {total:.1} s {shown:?}");
-            assert!(total <= 45.0, "{total} s: {shown:#?}");
+            assert!(total <= 40.0, "{total} s: {shown:#?}");
             for (text, seconds) in &shown {
                 assert!(*seconds >= words(text) / 4.0, "{seconds} s: {text}");
                 assert_eq!(text.matches(['.', '。']).count(), 2, "{text}");

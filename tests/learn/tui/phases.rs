@@ -26,7 +26,7 @@ const CLUSTER: &[Names] = &[
     Names { explain: "silence", lab: "silence", picture: "silence" },
     Names { explain: "agreement", lab: "agreement", picture: "agreement" },
     Names { explain: "failed attempt", lab: "failed attempt", picture: "failed attempt" },
-    Names { explain: "election delay", lab: "election delay", picture: "delay" },
+    Names { explain: "election delay", lab: "election delay", picture: "election delay" },
     Names { explain: "request", lab: "request", picture: "hand-over" },
     Names { explain: "offset", lab: "offset", picture: "hand-over" },
     Names { explain: "catch-up", lab: "catch-up", picture: "hand-over" },
@@ -37,12 +37,12 @@ const CLUSTER: &[Names] = &[
 const SENTINEL: &[Names] = &[
     Names { explain: "silence", lab: "silence", picture: "silence" },
     Names { explain: "agreement", lab: "agreement", picture: "agreement" },
-    Names { explain: "election delay", lab: "epoch", picture: "delay" },
+    Names { explain: "election delay", lab: "epoch", picture: "election delay" },
     Names { explain: "start", lab: "command", picture: "start" },
-    Names { explain: "votes", lab: "election", picture: "votes, promotion" },
-    Names { explain: "selection", lab: "selection", picture: "votes, promotion" },
-    Names { explain: "instruction", lab: "order", picture: "votes, promotion" },
-    Names { explain: "promotion", lab: "promotion", picture: "votes, promotion" },
+    Names { explain: "votes", lab: "election", picture: "votes" },
+    Names { explain: "selection", lab: "selection", picture: "promotion" },
+    Names { explain: "instruction", lab: "order", picture: "promotion" },
+    Names { explain: "promotion", lab: "promotion", picture: "promotion" },
 ];
 
 /// Checks a scenario with one failover.
@@ -85,7 +85,9 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
     key(&mut model, KeyCode::Tab);
     let details = screen(&model);
     for text in texts {
-        assert!(stage.contains(&text), "{name}: {text}\n{stage}");
+        // The stage has a column for the first write only if clients wait long for it.
+        let is_optional = text.starts_with("first write") && !stage.contains("first write");
+        assert!(is_optional || stage.contains(&text), "{name}: {text}\n{stage}");
         assert!(details.contains(&text), "{name}: {text}\n{details}");
     }
 }

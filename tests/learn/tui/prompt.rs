@@ -16,7 +16,7 @@ fn header(user: &Visitor) -> String {
 #[test]
 fn the_first_screen_has_a_prompt_and_says_what_to_type() {
     let mut user = visitor();
-    user.sees("n1> ▏type a command").sees("hash slots").sees("Type “kill n1”").sees_no("K kill");
+    user.sees("n1> ▏type a command").sees("Hash slots").sees("Type “kill n1”").sees_no("K kill");
     user.enter("kill n1").wait(1.0).sees("✗ n1").sees("n2> ▏");
     visitor().sees("“sentinel”").enter("sentinel").sees("s1 sentinel").sees("Type “kill n1”");
 }
@@ -48,7 +48,7 @@ fn commands_get_their_replies_while_the_clock_runs() {
         user.press(KeyCode::Enter).wait(0.3).sees(reply).sees("▶");
     }
     // The next command gives the stage its room back.
-    user.enter("kill n2").wait(0.3).sees("n4 replica :7003");
+    user.enter("kill n2").wait(0.3).sees("○ n4 replica");
 }
 
 #[test]

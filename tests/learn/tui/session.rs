@@ -170,12 +170,9 @@ fn explains_the_first_kill_step_by_step() {
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The timeline says where the seconds went.
-    user.sees("silence").sees("first write").resize((120, 58));
+    user.sees("1 silence").sees("4 votes").until("✓ ok").resize((120, 58));
 
-    user.sees("Press Enter to see why in lesson 18")
-        .sees("✓")
-        .press(KeyCode::Enter)
-        .sees_lesson(18);
+    user.until("Press Enter to see why in lesson 18").press(KeyCode::Enter).sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
     user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     user.type_in("K").until("n1 is back as a replica");
@@ -342,10 +339,10 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
     let mut user = Visitor::with_shortcuts(Lang::En, (120, 58));
-    user.wait(1.0).type_in("K").wait(0.5).sees("▶ 1.5 s");
+    user.wait(1.0).sees("▶ 1.0 s").type_in("K").wait(0.5);
     user.press(KeyCode::Tab).sees("at +1.0").press(KeyCode::Tab);
-    user.until("refuses commands").sees("0.2x").until("vote?").sees("0.000").until("yes");
-    user.until("1 of 2 votes").until("replaced by n4").until("after an outage of").sees_no("vote?");
+    user.until("refuses commands").sees("slow motion").until("vote?").until("yes");
+    user.until("1 of 2 votes").until("replaced by n4").until("after an outage of").sees_no("▲");
 }
 
 #[test]
@@ -353,7 +350,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
-    user.until("n4 took over from n1").sees("◆ cut n1").sees("silence");
+    user.until("n4 took over from n1").sees("✗ cut off").sees("silence");
     // Now the client is on the side of the old master.
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
@@ -388,7 +385,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
         .until("n1 silent")
         .until("quorum")
         .sees_no("PFAIL");
-    user.until("after an outage of").sees("see why in lesson 13");
+    user.until("after an outage of").until("see why in lesson 13");
 }
 
 #[test]

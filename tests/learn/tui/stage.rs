@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use ratatui::crossterm::event::{Event, KeyCode};
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use rayon::prelude::*;
 use slotscope::base::Dur;
 use slotscope::scenario::lesson::Lang;
@@ -11,6 +11,7 @@ use slotscope::tui::home::Home;
 use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, update};
 
+use super::session::Visitor;
 use super::{click, draw, go, key, line, rows, screen, settle, type_keys};
 use crate::support::sweep;
 
@@ -52,6 +53,7 @@ pub fn resize(model: &mut Model, (width, height): (u16, u16)) {
     settle(model);
 }
 
+#[derive(Debug, PartialEq)]
 struct Place {
     column: usize,
     row: usize,
@@ -97,11 +99,14 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
                 resize(&mut model, size);
                 let rows = rows(&draw(&model));
                 let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
-                let is_map = |pair: &[String]| {
-                    pair[0].trim_end().ends_with("16383") && pair[1].contains(['█', '▓', '░', '·'])
+                let has_row =
+                    |start: &str| rows.iter().any(|row| row.trim_start().starts_with(start));
+                let [map, failover, writes, slot] = match lang {
+                    Lang::En => ["Hash slots", "Failover", "Writes", "Slot"],
+                    Lang::Zh => ["哈", "故", "写", "槽"],
                 };
-                assert_eq!(rows[..5].windows(2).any(is_map), is_cluster, "{at}");
-                assert!(rows.iter().any(|row| row.contains(" s ├")), "{at}");
+                assert_eq!(has_row(map), is_cluster, "{at}");
+                assert!([failover, writes, slot].into_iter().any(has_row), "{at}");
                 let picture = rows[1..rows.len() - 5].concat();
                 for word in ["slot", "槽", "PFAIL", "epoch"] {
                     assert!(is_cluster || !picture.contains(word), "`{word}` in {at}");
@@ -115,7 +120,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
 fn elections_in_other_shards_are_not_part_of_a_failover() {
     let mut model = built_in("@/incidents/several-masters-die.toml");
     go(&mut model, 14_000);
-    assert_shows(&model, "failover of n3");
+    assert_shows(&model, "Failover n3 has been silent");
     assert_shows(&model, "n10 asks the masters for their votes to replace n3");
     assert_shows(&model, "votes for n10");
 }
@@ -129,63 +134,90 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
     assert_shows(&model, "n1 down");
     assert!(!screen(&model).contains("agreement 2"), "the future is hidden:\n{}", screen(&model));
     go(&mut model, 15_000);
+    resize(&mut model, (160, 45));
     let text = screen(&model);
     let after = |name: &str| {
         let time: String =
-            text.split(name).nth(1).expect(name).split_whitespace().take(2).collect();
-        Dur::parse(&time).expect(&text).0
+            text.rsplit(name).next().expect(name).split_whitespace().take(2).collect();
+        Dur::parse(time.trim_end_matches('.')).expect(&text).0
     };
-    let phases = ["silence", "agreement", "delay", "votes"].map(after);
-    assert!(after("first write") > 30_000, "it would spoil the sum:\n{text}");
-    assert!(phases.iter().sum::<u64>().abs_diff(after("n1→n4")) < 30_000, "{text}");
+    let phases = ["1 silence", "2 agreement", "3 election delay", "4 votes"].map(after);
+    assert!(phases.iter().sum::<u64>().abs_diff(after("outage of")) < 30_000, "{text}");
 }
 
 #[test]
-fn labels_phases_and_writes_share_one_scale() {
+fn the_bar_has_true_proportions_and_each_mark_stands_in_its_phase() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
     type_keys(&mut model, "K");
     go(&mut model, 14_000);
-    for size in [SMALL, LARGE, (200, 55)] {
+    for size in [SMALL, LARGE, (180, 55)] {
         resize(&mut model, size);
         let rows = rows(&draw(&model));
-        let Place { column: left, row: y } = place(&model, "0 s ├");
-        let left = left + "0 s ".len();
-        let width = place(&model, "┤ 15 s").column + 1 - left;
-        let column = |ms: usize| left + ms * width / 15_000;
-        // n1 dies at 3 s, is suspected at 8.68 s, and has failed at 10.98 s. n4 wins at 11.81 s.
-        assert_eq!(place(&model, "┣").column, column(3_000));
-        assert_eq!(place(&model, "◆").column, column(3_000));
-        let failed = Vec::from_iter(rows[y + 1].chars().enumerate().take(left + width));
-        let failed =
-            Vec::from_iter(failed.iter().filter(|(_, sign)| *sign == '×').map(|(x, _)| *x));
-        assert!(failed[0].abs_diff(column(3_000)) <= 2, "{}", screen(&model));
-        assert!(failed[failed.len() - 1].abs_diff(column(11_810)) <= 2, "{}", screen(&model));
-        for (name, from, to) in
-            [("silence", 3_000, 8_680), ("agreement", 8_680, 10_980), ("delay", 10_980, 11_810)]
-        {
-            let Place { column: x, row } = place(&model, name);
-            let signs = Vec::from_iter(rows[row].chars());
-            let leader = (x..signs.len()).find(|&x| signs[x] == '╮');
-            let at = if signs[x - 2] == '╭' { x - 2 } else { leader.unwrap_or(x) };
-            assert!((column(from)..=column(to)).contains(&at), "{name}:\n{}", screen(&model));
-        }
+        let column_in = |row: &str, text: &str| {
+            let row = &rows[place(&model, row).row];
+            row.split_once(text).unwrap_or_else(|| panic!("{text}: {row}")).0.chars().count()
+        };
+        let headings = ["1 silence", "2 agreement", "3 ", "4 votes"];
+        let [left, agreement, delay, votes] = headings.map(|it| column_in("stretched", it));
+        // n1 dies at 3 s, is suspected at 8.68 s, and is replaced at 11.81 s.
+        let suspected = left + (usize::from(size.0) - 1 - left) * 5_680 / 8_810;
+        assert!(column_in("to scale", " 2 ").abs_diff(suspected) <= 1, "{}", screen(&model));
+        assert_eq!(column_in("✗ killed", "✗"), left);
+        assert_eq!(column_in("n4 replica ", "? suspects"), agreement);
+        assert!((delay..votes).contains(&column_in("n4 replica ", "○ waits")));
+        assert_eq!(column_in("n4 replica ", "◆ asks"), votes);
     }
 }
 
 #[test]
-fn each_outage_has_a_lane() {
+fn one_key_leads_through_the_failovers_until_another_begins() {
     let mut model = built_in("@/cluster/sandbox.toml");
-    resize(&mut model, LARGE);
-    for (ms, action) in [(1_000, "kill n1"), (15_000, "busy n3 2s"), (20_000, "kill n2")] {
+    let other_failover = KeyEvent::new(KeyCode::Char('o'), KeyModifiers::CONTROL);
+    for (ms, action) in [(1_000, "kill n1"), (20_000, "kill n2")] {
         go(&mut model, ms);
         line(&mut model, action);
     }
     go(&mut model, 22_000);
-    let rows = rows(&draw(&model));
-    let begins = ["n4 replaces n1", "outage 2 s", "failover of n2"]
-        .map(|title| rows[place(&model, title).row].chars().position(|sign| sign == '┣'));
-    assert!(begins[0].is_some() && begins.is_sorted(), "{}", screen(&model));
+    assert_eq!(place(&model, "n2 has been silent").row, place(&model, "^O 2 of 2").row);
+    update(&mut model, Msg::Term(Event::Key(other_failover)));
+    assert_eq!(place(&model, "n4 replaced n1").row, place(&model, "^O 1 of 2").row);
+    go(&mut model, 40_000);
+    assert_shows(&model, "^O 1 of 2");
+    line(&mut model, "kill n3");
+    go(&mut model, 41_000);
+    assert_shows(&model, "^O 3 of 3");
+}
+
+#[test]
+fn a_failover_that_has_stalled_is_in_none_of_the_usual_phases() {
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 1_000);
+    line(&mut model, "kill n1 n4");
+    go(&mut model, 20_000);
+    assert_shows(&model, "3 still down");
+    assert_shows(&model, "Blocked: ");
+
+    let mut model = built_in("@/sentinel/sandbox.toml");
+    go(&mut model, 1_000);
+    for replica in ["n2", "n3"] {
+        line(&mut model, &format!("{replica}> CONFIG SET replica-priority 0"));
+    }
+    go(&mut model, 12_000);
+    line(&mut model, "kill n1");
+    resize(&mut model, (160, 45));
+    go(&mut model, 30_000);
+    assert_shows(&model, "× no fit replica");
+    assert_shows(&model, "5 still down");
+}
+
+#[test]
+fn a_range_that_is_too_narrow_for_its_name_is_named_below_the_map() {
+    let reshard = "redis-cli --cluster reshard n1 --cluster-from n1 --cluster-to n7 \
+                   --cluster-slots 10 --cluster-yes";
+    let mut user = Visitor::new(Lang::En, SMALL);
+    user.enter("start n7").wait(1.0).enter("redis-cli --cluster add-node n7 n1").wait(6.0);
+    user.enter(reshard).until("▲ n7: 0–9");
 }
 
 #[test]
@@ -205,23 +237,23 @@ fn suspicions_travel_to_the_node_that_counts_them() {
     assert!(early.is_some() && early < filled(&model), "{}", screen(&model));
     // Both masters suspect n1 before any node knows that.
     go(&mut model, 10_900);
-    assert!(!screen(&model).contains("needed) ✓"), "{}", screen(&model));
+    assert!(!screen(&model).contains("needs 2 ✓"), "{}", screen(&model));
     go(&mut model, 11_000);
-    for text in ["n1 seems down", "counts masters that suspect n1: 2 (2 needed) ✓"] {
-        assert_shows(&model, text);
-    }
+    assert_shows(&model, "n6 knows of 2 suspicions, and needs 2 ✓");
+    resize(&mut model, (160, 45));
+    assert_shows(&model, "n1 is FAIL");
 }
 
 #[test]
-fn no_meter_shows_an_agreement_that_no_node_can_reach() {
+fn no_tally_shows_an_agreement_that_no_node_can_reach() {
     let mut model = built_in("@/cluster/sandbox.toml");
     resize(&mut model, LARGE);
     go(&mut model, 1_000);
     line(&mut model, "cut n1 n5 from n2 n3 n4 n6");
     line(&mut model, "cut n2 n6 from n3 n4");
     go(&mut model, 30_000);
-    assert_shows(&model, ": 1 (2 needed)");
-    assert!(!screen(&model).contains("needed) ✓"), "{}", screen(&model));
+    assert_shows(&model, "knows of 1 suspicion, and needs 2");
+    assert!(!screen(&model).contains("needs 2 ✓"), "{}", screen(&model));
 }
 
 /// Returns a cluster whose zone a is cut off at 1 s. No replica is in its master's zone.
@@ -250,7 +282,7 @@ fn zone_cut(masters: usize) -> Model {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
-    for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 0–1637"), (50, "✗ 17 shards")] {
+    for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 4 shards"), (50, "✗ 17 shards")] {
         let mut model = zone_cut(masters);
         go(&mut model, 1_500);
         let wall = place(&model, "┃").column;
@@ -268,22 +300,23 @@ fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
 }
 
 #[test]
-fn one_side_of_a_partition_is_one_enclosure() {
+fn a_partition_moves_no_node_and_walls_off_each_one_that_is_cut_off() {
     for (sandbox, cut, inside, outside) in [
-        ("cluster", "cut n1 n5", ["● n1", "○ n5"], "● n2"),
-        ("sentinel", "cut n1 s1 app", ["● n1", "◇ s1"], "○ n2"),
+        ("cluster", "cut n1 n5", ["● n1", "○ n5"], ["● n2", "○ n6"]),
+        ("sentinel", "cut n1 s1 app", ["● n1", "◇ s1"], ["○ n2", "◇ s2"]),
     ] {
         let mut model = built_in(&format!("@/{sandbox}/sandbox.toml"));
         go(&mut model, 1_000);
+        let places = |model: &Model| [inside, outside].map(|it| it.map(|name| place(model, name)));
+        let before = places(&model);
         line(&mut model, cut);
         go(&mut model, 2_000);
-        let [first, second] = inside.map(|name| place(&model, name));
-        let are_aligned = first.column.abs_diff(second.column) < 5 || first.row == second.row;
-        assert!(are_aligned, "{}", screen(&model));
-        let other = place(&model, outside);
-        let is_beside = other.column > first.column.max(second.column);
-        let is_below = other.row > first.row.max(second.row);
-        assert!(is_beside || is_below, "{}", screen(&model));
+        assert_eq!(places(&model), before, "{}", screen(&model));
+        for (inside, outside) in before[0].iter().zip(&before[1]) {
+            let row = rows(&draw(&model)).swap_remove(inside.row);
+            let mut between = row.chars().take(outside.column).skip(inside.column);
+            assert!(between.any(|sign| sign == '┃'), "{}", screen(&model));
+        }
     }
 }
 
@@ -323,14 +356,10 @@ fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
     let mut model = cluster(1, PARTITION);
     go(&mut model, 3_000);
     let corner = place(&model, "┛");
-    for inside in ["» shop", "n1 master"] {
-        let Place { column: x, row: y } = place(&model, inside);
-        assert!(x < corner.column && y < corner.row, "{inside}:\n{}", screen(&model));
-    }
-    assert!(
-        place(&model, "» blog").column > corner.column
-            && place(&model, "n4 replica").row > corner.row
-    );
+    let master = place(&model, "n1 master");
+    assert!(master.column < corner.column && master.row < corner.row, "{}", screen(&model));
+    assert_eq!(place(&model, "cut off, with shop").row, corner.row);
+    assert!(place(&model, "n4 replica").row > corner.row);
     assert!(screen(&model).contains("partitioned"));
     assert!((95..=105).contains(&number_before(&model, " writes at risk")), "{}", screen(&model));
 
@@ -361,27 +390,30 @@ fn only_writes_that_failed_are_crossed_out() {
     assert!(!screen(&model).contains('×'), "{}", screen(&model));
     line(&mut model, "kill n1");
     go(&mut model, 4_000);
-    let crossed: Vec<String> =
-        rows(&draw(&model)).into_iter().filter(|row| row.contains('×')).collect();
-    assert!(crossed.len() == 1 && crossed[0].contains("writes to n1"), "{}", screen(&model));
+    let map = &rows(&draw(&model))[place(&model, "Hash slots").row + 1..place(&model, "16383").row];
+    let crosses = Vec::from_iter(
+        map.iter()
+            .filter_map(|row| row.chars().collect::<Vec<_>>().iter().rposition(|&it| it == '×')),
+    );
+    let are_on_n1 = crosses.iter().all(|&x| x < place(&model, "5461").column);
+    assert!(!crosses.is_empty() && are_on_n1, "{}", screen(&model));
 }
 
 #[test]
-fn each_replica_has_its_own_arrow_from_the_master() {
-    let mut model = cluster(2, "");
+fn a_link_has_a_wire_or_a_label_only_while_its_replica_lags() {
+    let mut model = cluster(2, "[[client]]\nkind = 'app'\nrate = 500");
+    resize(&mut model, (160, 45));
     go(&mut model, 1_000);
-    let Place { column: x, row: y } = place(&model, "╭ ○ n7");
-    let sign = |x: usize, y: usize| rows(&draw(&model))[y].chars().nth(x).unwrap_or(' ');
-    // The line passes n4 on its left, and begins below n1.
-    let mut top = y;
-    while "│▶".contains(sign(x - 1, top)) {
-        top -= 1;
-    }
-    assert!(
-        top < place(&model, "n4 replica").row && top <= place(&model, "n1 master").row + 2,
+    assert_eq!(
+        rows(&draw(&model))[place(&model, "↓").row].matches('↓').count(),
+        6,
         "{}",
         screen(&model)
     );
+    assert!(!screen(&model).contains(['▲', '▼']), "{}", screen(&model));
+    line(&mut model, "slow n4 900ms");
+    go(&mut model, 4_000);
+    assert_eq!(place(&model, "B behind").row + 1, place(&model, "n4 replica").row);
 }
 
 #[test]
@@ -396,14 +428,16 @@ fn a_request_bounces_on_moved() {
 }
 
 #[test]
-fn sentinels_show_their_opinions_and_two_meters() {
+fn sentinels_show_their_votes_and_what_is_missing() {
     let mut model = built_in("@/sentinel/sandbox.toml");
     go(&mut model, 1_000);
     line(&mut model, "kill s1 s2");
     line(&mut model, "s3> SENTINEL SET mymaster quorum 1");
     line(&mut model, "kill n1");
     go(&mut model, 9_000);
-    for text in ["n1 ODOWN", "voted for itself", "1 (1 needed) ✓", "votes for s3 in epoch"] {
+    for text in
+        ["quorum 1", "! quorum: ODOWN", "voted for itself", "s3 has 1 vote in epoch 1, and needs 2"]
+    {
         assert_shows(&model, text);
     }
     assert_shows(&model, "a failover needs 2 of the 3 sentinels");
@@ -456,7 +490,9 @@ fn a_narration_ends_when_the_state_changes() {
         &model,
         "Lost: 161 acknowledged writes, 111 of them because a master was replaced",
     );
-    assert_shows(&model, "left  failing");
+    assert_shows(&model, "▼ 154 acknowledged, but lost");
+    assert_shows(&model, "all writes fail");
+    assert_eq!(screen(&model).matches("TAKEOVER ─").count(), 1, "{}", screen(&model));
 }
 
 #[test]
@@ -465,25 +501,23 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     go(&mut model, 1_000);
     line(&mut model, "cut n1 app");
     go(&mut model, 15_000);
+    resize(&mut model, LARGE);
     let truth = screen(&model);
     type_keys(&mut model, "i");
-    for text in ["n1's map", "n1 (stale: now n4)", "I own slots 0–5460", "≠ it is master"] {
+    for text in ["n1's map", "≠ n1", "I own slots 0–5460", "≠ it is master"] {
         assert_shows(&model, text);
     }
-    assert!(
-        place(&model, "I refuse writes").row < place(&model, "≠ n4 took over").row,
-        "{}",
-        screen(&model)
-    );
+    assert_shows(&model, "≠ n4 took over");
     // The view follows the selection, also to a client.
     type_keys(&mut model, "2");
     assert!(rows(&draw(&model))[0].contains("as n2 sees it"), "{}", screen(&model));
     assert_shows(&model, "✗ n1 FAIL");
-    assert!(!rows(&draw(&model))[2].contains("stale"), "{}", screen(&model));
-    key(&mut model, KeyCode::Up);
+    assert!(!screen(&model).contains("≠ n1"), "{}", screen(&model));
+    key(&mut model, KeyCode::Down);
+    key(&mut model, KeyCode::Down);
     assert_shows(&model, "app's map");
     assert_shows(&model, "My writes go to n1 n2 n3");
-    assert_shows(&model, "n1 (stale");
+    assert_shows(&model, "≠ n1");
     type_keys(&mut model, "i1");
     assert_eq!(screen(&model), truth);
 }
@@ -509,6 +543,8 @@ fn a_click_opens_a_packet_with_its_gossip() {
     let mut model = built_in("@/cluster/sandbox.toml");
     resize(&mut model, LARGE);
     go(&mut model, 3_100);
+    assert!(!screen(&model).contains("PONG"), "{}", screen(&model));
+    type_keys(&mut model, "i");
     let pong = place(&model, "PONG");
     click(&mut model, pong.column as u16, pong.row as u16);
     assert_eq!(place(&model, "gossip").row, place(&model, " kB, takes ").row + 1);
@@ -545,25 +581,35 @@ fn the_sides_of_a_partition_disagree_until_it_heals() {
     go(&mut model, 1_000);
     line(&mut model, "cut n1 app");
     go(&mut model, 4_000);
-    assert_eq!(place(&model, "n1: I own slots 0–5460").row, place(&model, "n4: I copy n1").row);
+    let owner_on = |model: &Model, side: &str| {
+        let row = rows(&draw(model)).swap_remove(place(model, side).row);
+        row.split(side)
+            .nth(1)
+            .and_then(|map| map.split(' ').find(|it| it.starts_with('n')))
+            .map(String::from)
+    };
+    assert_eq!(
+        ["n1's side", "n2's side"].map(|side| owner_on(&model, side)),
+        [Some("n1".into()), Some("n1".into())]
+    );
     line(&mut model, "n1> SET ticket 1");
     assert_shows(&model, "n1: OK → only on n1");
     go(&mut model, 11_500);
     assert_shows(&model, "only on n1, not on the new master n4");
     go(&mut model, 13_000);
     assert_eq!(
-        place(&model, "n1: I own slots 0–5460").row,
-        place(&model, "n4: I own slots 0–5460").row
+        ["n1's side", "n2's side"].map(|side| owner_on(&model, side)),
+        [Some("n1".into()), Some("n4".into())]
     );
     line(&mut model, "heal");
     go(&mut model, 21_000);
-    assert_eq!(place(&model, "both sides").row, place(&model, "n4 is the master.").row);
+    assert!(!screen(&model).contains("'s side"), "{}", screen(&model));
     go(&mut model, 25_000);
     assert_shows(&model, "gone: no running node has it");
 }
 
 #[test]
-fn the_arrow_keys_follow_the_boxes() {
+fn the_arrow_keys_follow_the_cards() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 1_000);
     let before = model.now();
@@ -595,8 +641,8 @@ fn any_size_keeps_the_map_and_the_timeline() {
         for width in sweep::every(3, [60, 61, 79, 80, 101, 200, 400]) {
             for height in [18, 19, 24, 27, 60] {
                 resize(&mut model, (width, height));
-                assert_shows(&model, "16383");
-                assert_shows(&model, if ms > 0 { "failover of n1" } else { "0 s ├" });
+                assert_shows(&model, "Hash slots");
+                assert_shows(&model, if ms > 0 { "1 silence" } else { "Writes" });
             }
         }
     }

@@ -9,7 +9,7 @@ use super::{LessonClock, LessonPath, LessonRun, Stop, words};
 use crate::base::{Bilingual, Lang};
 use crate::learn::player::panels::Ink;
 use crate::learn::player::stage::{
-    FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, Segment, Span, Texture,
+    FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture,
 };
 use crate::scenario::lesson::staging::{Dial, NotchRun};
 use crate::world::plan::Plan;
@@ -126,7 +126,7 @@ impl DialState {
             let text = self.readings(dial, notch, ink, lang);
             rows.push(FigureRow {
                 label: format!("{sign} {}", value.label.get(lang)),
-                gauge: Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }])),
+                gauge: Some(vec![Segment { length, texture: Texture::Solid, ink }]),
                 text,
             });
         }

@@ -35,8 +35,6 @@ impl LessonPath {
     /// Returns what to show now.
     pub fn card(&self, attempt: ExerciseAttempt<'_>, lang: Lang) -> Card {
         let mut card = Card { progress: (self.index + 1, self.stops.len()), ..Card::default() };
-        card.cue.has_second_map =
-            self.staging.says.iter().flatten().any(|it| matches!(it, Pointer::BelievedMap(_)));
         if self.clock.is_playing() {
             card.button(LessonInput::Enter, words::SKIP_AHEAD.get(lang));
         }

@@ -25,12 +25,12 @@ impl Scene<'_> {
             address: self.short_address(host).unwrap_or_default(),
             zone: zone.unwrap_or_default(),
             ink: Ink::Text,
+            is_solid: false,
             lines: Vec::new(),
             timer: None,
             foot: None,
             mark: None,
             state: None,
-            target: None,
             slots: Vec::new(),
             is_served: None,
             lit: cue.has_host(name),
@@ -60,7 +60,7 @@ impl Scene<'_> {
             if process.is_down() { localized("down", "宕机") } else { words::process(process) };
         Actor {
             role: role.get(self.lang).to_string(),
-            ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
+            ink: Ink::Bad,
             lines: self.opinion_line(node).into_iter().collect(),
             ..self.bare_actor(node, ActorKind::Silent, cue)
         }
@@ -91,13 +91,14 @@ impl Scene<'_> {
             Actor {
                 role: tr!(self.lang, "master", "主节点"),
                 ink: self.colour(node),
+                is_solid: self.shard_of(node).is_some() && !self.refuses_writes(node),
                 lines: self.master_lines(node),
                 ..self.bare_actor(node, ActorKind::Master, cue)
             }
         } else {
             Actor {
                 role: tr!(self.lang, "replica", "从节点"),
-                ink: Ink::Faint,
+                ink: self.colour(node),
                 lines: self.replica_lines(node),
                 ..self.bare_actor(node, ActorKind::Replica, cue)
             }

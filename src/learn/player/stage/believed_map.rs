@@ -1,24 +1,12 @@
 //! The slot maps that clients and nodes believe in, compared with the actual one.
 
 use super::map::all_slots;
-use super::{Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange};
+use super::{Fill, Scene, SlotMap, SlotRange, Span};
 use crate::base::{Id, tr};
 use crate::learn::player::panels::Ink;
 use crate::slot::SLOTS;
 use crate::trace::HostId;
 use crate::world::probe::view::{Observer, SlotRun, SlotState};
-
-/// A range with fewer slots has no room for its label.
-const NARROW_RANGE: u16 = SLOTS / 16;
-
-/// What is wrong with the believed owner of a range.
-enum OwnerFlaw {
-    ReplacedBy(usize),
-    /// The believer has not noticed that the owner does not reply.
-    Silent,
-    /// The believer itself has flagged the owner.
-    Flagged(&'static str),
-}
 
 impl Scene<'_> {
     /// Returns the map that a node or a client believes in. `None` outside a cluster.
@@ -32,13 +20,9 @@ impl Scene<'_> {
             self.client_slots(host).unwrap_or_default()
         };
         let ranges = self.compared_ranges(&runs);
-        let narrow =
-            ranges.iter().find(|it| it.fill == Fill::Stale && it.last - it.first < NARROW_RANGE);
-        let mark =
-            narrow.map(|it| SlotMark { slot: it.first, label: it.label.clone(), lit: false });
         let believer = self.name(host);
         let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
-        Some(SlotMap { title, marks: Vec::from_iter(mark), ranges, lit: false })
+        Some(SlotMap { title, marks: Vec::new(), ranges, lit: false })
     }
 
     /// Returns a node's own slot map, if it differs from the actual one.
@@ -83,61 +67,33 @@ impl Scene<'_> {
                 let overlap = SlotRun { first, last, ..*believed };
                 let range = self.compared_range(overlap, actual.owner);
                 match ranges.last_mut() {
-                    Some(previous) if previous.label == range.label => previous.last = range.last,
+                    Some(previous)
+                        if (&previous.owner, previous.fill) == (&range.owner, range.fill) =>
+                    {
+                        previous.last = range.last
+                    }
                     _ => ranges.push(range),
                 }
             }
         }
         if ranges.is_empty() {
-            let none = Phrase::new(tr!(self.lang, "it has no map", "它没有映射表"), Ink::Faint);
+            let none = Span::new(tr!(self.lang, "it has no map", "它没有映射表"), Ink::Faint);
             ranges.push(all_slots(Fill::Unknown, none));
         }
         ranges
     }
 
-    /// Returns a range as somebody believes it to be, and says so if the belief is stale.
+    /// Returns a range as somebody believes it to be. It is stale if it has a new owner, or if the
+    /// believer has not noticed that its owner is silent.
     fn compared_range(&self, believed: SlotRun, actual: Option<usize>) -> SlotRange {
         let range = self.believed_range(believed.first, believed.last, believed.owner);
-        if let Some(owner) = believed.owner.filter(|&node| self.is_node(node))
-            && let Some(flaw) = self.owner_flaw(owner, believed.state, actual)
-        {
-            let (fill, label) = self.describe_flaw(flaw, self.name(owner));
-            return SlotRange { fill, label, ..range };
-        }
-        range
-    }
-
-    fn owner_flaw(
-        &self,
-        owner: usize,
-        state: SlotState,
-        actual: Option<usize>,
-    ) -> Option<OwnerFlaw> {
-        match (state, actual) {
-            (_, Some(actual)) if actual != owner => Some(OwnerFlaw::ReplacedBy(actual)),
-            (SlotState::Failed, _) => Some(OwnerFlaw::Flagged("FAIL")),
-            (SlotState::Suspected, _) => Some(OwnerFlaw::Flagged("PFAIL")),
-            _ if self.is_responsive(owner) => None,
-            _ => Some(OwnerFlaw::Silent),
-        }
-    }
-
-    fn describe_flaw(&self, flaw: OwnerFlaw, name: &str) -> (Fill, Phrase) {
-        let truth = match flaw {
-            OwnerFlaw::ReplacedBy(actual) => {
-                let actual = self.name(actual);
-                tr!(self.lang, "now {actual}", "现归 {actual}")
-            }
-            OwnerFlaw::Silent => tr!(self.lang, "silent", "无响应"),
-            OwnerFlaw::Flagged(verdict) => {
-                let label = Phrase::new(format!("{name} {verdict}"), Ink::Bad).or(name);
-                return (Fill::Unserved, label);
-            }
+        let Some(owner) = believed.owner.filter(|&node| self.is_node(node)) else { return range };
+        let fill = match believed.state {
+            _ if actual.is_some_and(|actual| actual != owner) => Fill::Stale,
+            SlotState::Failed | SlotState::Suspected => Fill::Unserved,
+            _ if self.is_responsive(owner) => Fill::Served,
+            _ => Fill::Stale,
         };
-        let forms = [
-            tr!(self.lang, "{name} (stale: {truth})", "{name}（过时：{truth}）"),
-            tr!(self.lang, "{name} stale", "{name} 过时"),
-        ];
-        (Fill::Stale, Phrase::of(forms, Ink::Warn).or(name))
+        SlotRange { fill, ..range }
     }
 }

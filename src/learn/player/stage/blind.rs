@@ -4,8 +4,8 @@ use super::inquiry::{Inquiry, NodesReply, RepliedClaim};
 use super::map::all_slots;
 use super::seating::columns_of_two;
 use super::{
-    Actor, ActorKind, Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span, StageFrame,
-    TimeAxis, format_clock,
+    Actor, ActorKind, Cue, Fill, Phrase, SHARD_COLOURS, Scene, SlotMap, SlotMark, SlotRange, Span,
+    StageFrame, format_clock,
 };
 use crate::base::tr;
 use crate::learn::player::panels::Ink;
@@ -24,7 +24,8 @@ impl Scene<'_> {
         // In the order of the plan, because columns by shard would give the roles away.
         let columns = if self.is_cluster() { columns_of_two(&servers) } else { vec![servers] };
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
-        StageFrame {
+        let mut stage = StageFrame {
+            now: self.relative(self.now()).max(0),
             status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],
             maps: map.into_iter().collect(),
             clients: self.client_actors(cue),
@@ -34,13 +35,12 @@ impl Scene<'_> {
                 .collect(),
             sentinels: sentinels.into_iter().map(actor).collect(),
             figures: cue.figures.clone(),
-            timeline: TimeAxis {
-                is_hidden: !cue.has(&Pointer::Timeline),
-                ..self.empty_axis(Vec::new(), cue)
-            },
+            timeline: cue.has(&Pointer::Timeline).then(|| self.writes_figure(cue)),
             transcript: self.transcript(cue, false),
             ..StageFrame::default()
-        }
+        };
+        stage.titles.slots = self.map_title(&stage);
+        stage
     }
 
     /// Marks the slot that the latest MOVED has named.
@@ -170,7 +170,7 @@ impl Scene<'_> {
             "unknown until a node answers CLUSTER NODES or SLOTS",
             "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到"
         );
-        let ranges = vec![all_slots(Fill::Unknown, Phrase::new(unknown, Ink::Faint))];
+        let ranges = vec![all_slots(Fill::Unknown, Span::new(unknown, Ink::Faint))];
         SlotMap { title: String::new(), ranges, marks: Vec::new(), lit: false }
     }
 
@@ -183,12 +183,9 @@ impl Scene<'_> {
                 ranges.push(self.believed_range(next, first - 1, None));
             }
             let name = owner.map_or("?", |node| self.name(node));
-            let (fill, label) = if has_failed {
-                (Fill::Unserved, Phrase::new(format!("{name} FAIL"), Ink::Bad))
-            } else {
-                (Fill::Served, Phrase::new(name, owner.map_or(Ink::Text, Ink::Node)))
-            };
-            ranges.push(SlotRange { first, last, fill, label });
+            let fill = if has_failed { Fill::Unserved } else { Fill::Served };
+            let ink = owner.map_or(Ink::Text, |node| Ink::Node(node % SHARD_COLOURS));
+            ranges.push(SlotRange { first, last, fill, owner: Span::new(name, ink) });
             next = last + 1;
         }
         if next < SLOTS {

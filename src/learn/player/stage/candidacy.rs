@@ -61,7 +61,7 @@ impl Scene<'_> {
                 tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
             ],
         };
-        Phrase::of(forms, Ink::Accent)
+        Phrase::of(forms, Ink::Strong)
     }
 
     /// Returns the candidate that a master has just voted for.

@@ -5,13 +5,16 @@ use super::{Actor, ActorKind, Cue, Phrase, Scene};
 use crate::base::{Dur, tr};
 use crate::learn::player::{last_action::is_command, panels::Ink};
 use crate::redis::tools::clients::ClientSpec;
+use crate::slot::SLOTS;
 
 /// Clients are judged by their writes in this time, so that the counts are rates.
 const WINDOW: Dur = Dur::secs(1);
+/// A client has recovered after this many successful writes in a row.
+const PROOF: usize = 10;
 
 enum ClientProgress {
     OnlyReads,
-    /// The run is too young for a rate.
+    /// Its writes have not been succeeding for long enough to give a rate.
     Beginning,
     Stalled,
     Unconfirmed,
@@ -33,17 +36,22 @@ impl Scene<'_> {
         for client in self.client_hosts() {
             let progress = self.client_progress(client, &recent);
             let lines = Vec::from_iter(progress.map(|it| self.describe_progress(it)));
-            let targets = self.write_targets(client);
-            let target = if let [only] = targets[..] { Some(only) } else { None };
-            actors.push(Actor { lines, target, ..self.bare_actor(client, ActorKind::Client, cue) });
+            actors.push(Actor { lines, ..self.client_actor(client, cue) });
         }
         if self.world.plan.steps.iter().any(|step| is_command(&step.action)) {
-            actors.push(Actor {
-                ink: Ink::Accent,
-                ..self.bare_actor(self.operator(), ActorKind::Client, cue)
-            });
+            actors.push(self.client_actor(self.operator(), cue));
         }
         actors
+    }
+
+    /// Whether no client can write anywhere. In a partition, each side may miss other slots.
+    pub(super) fn is_all_down(&self) -> bool {
+        self.service.unserved.len() == SLOTS && !self.is_partitioned()
+    }
+
+    fn client_actor(&self, client: usize, cue: &Cue) -> Actor {
+        let role = tr!(self.lang, "client", "客户端");
+        Actor { role, ..self.bare_actor(client, ActorKind::Client, cue) }
     }
 
     /// Returns `None` if the writes of the client are not known.
@@ -58,8 +66,13 @@ impl Scene<'_> {
         }
         let own = recent.iter().filter(|write| write.client == client);
         let succeeded = own.clone().filter(|write| write.succeeded()).count();
-        let failed = own.count() - succeeded;
+        let failed = own.clone().count() - succeeded;
+        // The last second may have begun in another state than the present one.
+        let is_all_down = self.is_all_down();
+        let has_recovered = !self.is_down() && own.rev().take(PROOF).all(EndedWrite::succeeded);
         Some(match (succeeded, failed) {
+            (1.., 1..) if has_recovered => ClientProgress::Beginning,
+            (1.., 1..) if is_all_down => ClientProgress::AllFail,
             (_, 0) if self.now() < self.formed_at() + WINDOW => ClientProgress::Beginning,
             (0, 0) => ClientProgress::Stalled,
             (0, _) if waits_for_replicas(spec) => ClientProgress::Unconfirmed,

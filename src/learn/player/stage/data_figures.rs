@@ -1,6 +1,6 @@
 //! The figures about the data of nodes: their keys, memory, queue, files and replication lag.
 
-use super::{FULL_LENGTH, FigureRow, Gauge, Scene, Segment, Span, Texture, format_bytes};
+use super::{FULL_LENGTH, FigureRow, Scene, Segment, Span, Texture, format_bytes};
 use crate::base::{Id, localized, tr};
 use crate::learn::player::panels::Ink;
 use crate::redis::StoredData;
@@ -209,5 +209,5 @@ fn full_segment(ink: Ink) -> Segment {
 }
 
 fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> FigureRow {
-    FigureRow { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
+    FigureRow { label: label.into(), gauge: Some(segments), text: vec![text] }
 }

@@ -22,7 +22,7 @@ impl Scene<'_> {
         } else {
             tr!(self.lang, "config epoch {epoch}", "配置纪元 {epoch}")
         };
-        Some(Phrase::new(long, Ink::Accent).or(tr!(self.lang, "epoch {epoch}", "纪元 {epoch}")))
+        Some(Phrase::new(long, Ink::Strong).or(tr!(self.lang, "epoch {epoch}", "纪元 {epoch}")))
     }
 
     /// Whether the node claims the slots of another master, or has just won or lost them unplanned.

@@ -1,7 +1,7 @@
 //! The stage as one node or client believes it to be, with the truth as a mark on each belief that
 //! is stale.
 
-use super::arrows::arrow;
+use super::Arrow;
 use super::{Actor, ActorKind, ArrowKind, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame};
 use crate::base::{Id, localized, tr};
 use crate::learn::player::panels::Ink;
@@ -56,6 +56,7 @@ impl Scene<'_> {
         }
         show_believed_links(eyes, &beliefs, stage);
         stage.maps = Vec::from_iter(self.believed_map(eyes));
+        stage.writes.clear();
         stage.status = self.view_status(eyes, stale, &stage.maps);
     }
 
@@ -151,13 +152,16 @@ impl Scene<'_> {
     fn believed_actor(&self, node: usize, belief: NodeBelief, cue: &Cue) -> Actor {
         let (kind, role, ink) = match belief.role {
             Role::Master => (ActorKind::Master, localized("master", "主节点"), self.colour(node)),
-            Role::Replica => (ActorKind::Replica, localized("replica", "从节点"), Ink::Faint),
-            Role::Sentinel => (ActorKind::Sentinel, localized("sentinel", "哨兵"), Ink::Paused),
+            Role::Replica => {
+                (ActorKind::Replica, localized("replica", "从节点"), self.colour(node))
+            }
+            Role::Sentinel => (ActorKind::Sentinel, localized("sentinel", "哨兵"), Ink::Text),
             Role::Unknown => (ActorKind::Unknown, localized("unknown", "不认识"), Ink::Faint),
         };
         let mut actor = Actor {
             role: role.get(self.lang).to_string(),
             ink,
+            is_solid: kind == ActorKind::Master && belief.opinion == Opinion::Fine,
             ..self.bare_actor(node, kind, cue)
         };
         let (verdict, ink) = self.verdict(belief.opinion);
@@ -244,12 +248,12 @@ fn show_believed_links(eyes: usize, beliefs: &[NodeBelief], stage: &mut StageFra
     stage.wall = None;
     stage.arrows.retain(|arrow| match arrow.kind {
         ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
-        ArrowKind::Traffic => arrow.from == eyes,
+        ArrowKind::Heartbeat | ArrowKind::Link => arrow.from == eyes,
         ArrowKind::Replication | ArrowKind::Cut => false,
     });
     for (replica, belief) in beliefs.iter().enumerate() {
         if let Some(master) = belief.master {
-            stage.arrows.push(arrow(master, replica, ArrowKind::Replication, Ink::Faint));
+            stage.arrows.push(Arrow::new(master, replica, ArrowKind::Replication, Ink::Faint));
         }
     }
 }

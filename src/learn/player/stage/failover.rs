@@ -2,7 +2,7 @@
 
 use super::Scene;
 use crate::base::{Dur, Id, SimTime};
-use crate::learn::player::failovers::{absent_since, drawn_phases, first_write, outage_of};
+use crate::learn::player::failovers::{absent_since, drawn_phases, outage_of};
 use crate::service::Span;
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
 use crate::trace::{Event, Fact, HostId};
@@ -30,15 +30,9 @@ pub(super) struct FailoverProgress {
     /// The phases up to the promotion that are over. A forced failover skips some.
     pub done: Vec<PhaseTime>,
     pub current: Option<Phase>,
-    /// The client's part, once it is over. It follows the outage.
-    pub first_write: Option<PhaseTime>,
 }
 
 impl FailoverProgress {
-    pub fn end_of(&self, phase: Phase) -> Option<SimTime> {
-        self.done.iter().find(|time| time.phase == phase).map(|time| time.to)
-    }
-
     /// Returns when the last finished phase ended.
     pub fn last_phase_end(&self) -> SimTime {
         self.done.last().map_or(self.began, |time| time.to)
@@ -94,23 +88,7 @@ impl Scene<'_> {
         (!is_outdated).then_some(finished)
     }
 
-    /// Returns the finished and the open failovers, except the one that the stage is about.
-    pub(super) fn other_failovers(&self) -> Vec<FailoverProgress> {
-        let mut all = Vec::new();
-        if self.world.formed_at.is_none() || !self.can_fail_over() {
-            return all;
-        }
-        all.extend(self.won_failovers().filter_map(|known| self.finished_failover(known)));
-        for shard in self.shards().iter().filter(|shard| self.needs_replacing(shard.master)) {
-            all.extend(self.open_failover(shard.master));
-        }
-        if let Some(followed) = self.failover() {
-            all.retain(|other| (other.victim, other.began) != (followed.victim, followed.began));
-        }
-        all
-    }
-
-    fn can_fail_over(&self) -> bool {
+    pub(super) fn can_fail_over(&self) -> bool {
         self.is_cluster() || self.world.plan.has_sentinels()
     }
 
@@ -146,6 +124,10 @@ impl Scene<'_> {
         if !shard.nodes.iter().any(|&node| node != victim && self.is_responsive(node)) {
             return None;
         }
+        self.progress_without_winner(victim)
+    }
+
+    pub(super) fn progress_without_winner(&self, victim: usize) -> Option<FailoverProgress> {
         let fault = self.fault_time(victim);
         let is_open = |it: &&FailoverPhases| {
             it.victim.index() == victim && it.won.is_none_or(|won| won > self.now())
@@ -173,7 +155,6 @@ impl Scene<'_> {
             outage: outage.map(|outage| outage.span),
             done,
             current,
-            first_write: None,
         })
     }
 
@@ -193,7 +174,6 @@ impl Scene<'_> {
             outage: None,
             done: Vec::new(),
             current: Some(Phase::Votes),
-            first_write: None,
         })
     }
 
@@ -217,7 +197,6 @@ impl Scene<'_> {
             outage,
             done,
             current: None,
-            first_write: first_write(&milestones, outage),
         })
     }
 

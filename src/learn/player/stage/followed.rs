@@ -111,15 +111,14 @@ impl Scene<'_> {
         };
         let with_values = held.iter().map(|(key, stored)| key_label(key, stored.object.string()));
         let without_values = held.iter().map(|(key, _)| key_label(key, None));
-        let forms = [
-            Vec::from_iter(with_values).join(" "),
-            Vec::from_iter(without_values).join(" "),
-            key_label(first, stored.object.string()) + &more,
-            key_label(first, None) + &more,
-            short_key_label(first) + &more,
-            KEY_SIGN.into(),
-        ];
-        Some(Phrase::of(forms, Ink::Accent))
+        let value = stored.object.string();
+        let mut forms = vec![Vec::from_iter(with_values).join(" ")];
+        if !others.is_empty() {
+            forms.push(Vec::from_iter(without_values).join(" "));
+            forms.extend([key_label(first, value) + &more, key_label(first, None) + &more]);
+        }
+        forms.extend([short_key_label(first, value) + &more, KEY_SIGN.into()]);
+        Some(Phrase::of(forms, Ink::Strong))
     }
 
     /// Returns the label of the latest write, while it is seen to travel.
@@ -140,7 +139,7 @@ impl Scene<'_> {
 
     pub(super) fn followed_slot(&self) -> Option<SlotMark> {
         let key = &self.followed_write()?.key;
-        let label = Phrase::new(key_label(key, None), Ink::Accent);
+        let label = Phrase::new(key_label(key, None), Ink::Text);
         Some(SlotMark { slot: key_slot(key), label, lit: false })
     }
 

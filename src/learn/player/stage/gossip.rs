@@ -1,4 +1,4 @@
-//! What else gossip carries: the names of unknown nodes, and the claim of a new master.
+//! How gossip spreads the names of unknown nodes.
 
 use std::collections::BTreeMap;
 
@@ -12,8 +12,6 @@ use crate::world::probe::view::Opinion;
 
 /// Discoveries come in bursts, which are followed from this far back.
 const MAX_BURST: Dur = Dur::secs(10);
-/// A new master tells every node, but more arrows would hide the picture.
-const MAX_CLAIMS: usize = 2;
 
 /// A node has heard of another one from a third.
 #[derive(Clone, Copy)]
@@ -100,33 +98,5 @@ impl Scene<'_> {
             rows.push(FigureRow { label, gauge: None, text: vec![Span::new(source, Ink::Text)] });
         }
         (!rows.is_empty()).then_some(rows)
-    }
-
-    /// Returns the messages with which a replica that has just won tells the masters of its slots.
-    pub(super) fn claim_arrows(&self) -> Vec<Arrow> {
-        let Some(failover) = self.failover() else { return Vec::new() };
-        let won = failover.last_phase_end();
-        let Some(winner) = failover.winner.filter(|&node| self.is_master(node)) else {
-            return Vec::new();
-        };
-        if !self.is_cluster() || failover.is_manual || won < self.ago(NEWS_SHOWN) {
-            return Vec::new();
-        }
-        let epoch = self.node(winner).epoch;
-        let label = tr!(self.lang, "my slots, epoch {epoch}", "槽已归我，纪元 {epoch}");
-        let mut arrows = Vec::new();
-        for event in self.events_since(won) {
-            let hearer = event.host.index();
-            if matches!(event.fact, Fact::SlotsMoved { to, .. } if self.owner(to) == Some(winner))
-                && hearer != winner
-                && self.is_master(hearer)
-                && !self.is_cut(winner, hearer)
-            {
-                let way = self.way_after(self.now().since(event.at));
-                arrows.push(Arrow { way, ..message(winner, hearer, &label, Ink::Good) });
-            }
-        }
-        arrows.truncate(MAX_CLAIMS);
-        arrows
     }
 }

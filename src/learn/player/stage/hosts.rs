@@ -106,6 +106,12 @@ impl<'a> Scene<'a> {
         self.world.hosts[HostId::new(node)].boots > 0
     }
 
+    /// Whether a node would reject a write that is meant for it, for whatever reason.
+    pub(super) fn refuses_writes(&self, node: usize) -> bool {
+        let stance = self.world.stances.at(HostId::new(node), self.now());
+        self.is_refusing(node) || stance.is_some_and(|(_, it)| it.refusal().is_some())
+    }
+
     /// Whether a master rejects commands for its own slots.
     pub(super) fn is_refusing(&self, node: usize) -> bool {
         let view = self.node(node);

@@ -18,8 +18,8 @@ impl Scene<'_> {
             Span::new(slot.to_string(), Ink::Strong),
         ];
         if let Some(shard) = self.shard_for(slot) {
-            let owner = self.name(self.shards()[shard].master);
-            sum.push(Span::new(format!(" → {owner}"), Ink::Node(shard)));
+            let owner = self.shards()[shard].master;
+            sum.push(Span::new(format!(" → {}", self.name(owner)), self.colour(owner)));
         }
         vec![
             FigureRow::text(tr!(self.lang, "key", "键"), self.key_spans(key, &tag)),

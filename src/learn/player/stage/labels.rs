@@ -25,8 +25,12 @@ pub(super) fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
     }
 }
 
-pub(super) fn short_key_label(key: &[u8]) -> String {
-    format!("{KEY_SIGN} {}", word(key, SHORT_KEY))
+/// Returns a short value without its key, because copies differ in that. Otherwise cuts the key.
+pub(super) fn short_key_label(key: &[u8], value: Option<&Bytes>) -> String {
+    match value.filter(|value| value.len() <= LONG_VALUE) {
+        Some(value) => format!("{KEY_SIGN} …={}", word(value, LONG_KEY)),
+        None => format!("{KEY_SIGN} {}", word(key, SHORT_KEY)),
+    }
 }
 
 /// Returns a key or a value as one word of at most `most` characters.

@@ -1,13 +1,23 @@
 //! The slot map: who owns each range of slots, and whether it is served.
 
-use super::{Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange};
-use crate::base::{Id, localized, tr};
-use crate::learn::player::{panels::Ink, words};
+use super::{
+    Cue, Fill, LandedWrite, PartTitle, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span,
+    StageFrame,
+};
+use crate::base::{Dur, Id, tr};
+use crate::learn::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
-use crate::service::Reason;
 use crate::slot::{SLOTS, key_slot};
 use crate::trace::HostId;
-use crate::world::probe::view::{Process, SlotRun};
+use crate::world::probe::view::{Observer, Process, SlotRun};
+
+/// A write stays on the map for this long, unless this many newer ones displace it.
+const WRITE_SHOWN: Dur = Dur::ms(600);
+const MAX_WRITES: usize = 60;
+
+/// On a small screen, fewer slots have no room for a name.
+const NARROW_SHARE: usize = 1024;
+const FEW_RANGES: usize = 8;
 
 /// The first slot that a node is migrating to another.
 pub(super) struct MovingSlot {
@@ -16,39 +26,129 @@ pub(super) struct MovingSlot {
     pub to: usize,
 }
 
-/// How the owner of a range serves it.
-enum RangeService {
-    Serving,
-    NotUp(Process),
-    Refusing,
-    ContestedBy(usize),
-    /// Some clients can reach the owner, but this one cannot.
-    NotFor(usize),
-    /// The owner is behind a wall.
-    CutOff,
-    /// The owner is on the main side, but clients cannot reach it.
-    OutOfReach,
-    NoWrites,
-}
-
 impl Scene<'_> {
     pub(super) fn maps(&self, cue: &Cue) -> Vec<SlotMap> {
         if !self.is_cluster() {
             return Vec::new();
         }
-        let ranges = if self.world.servers().next().is_some() {
-            self.view.slots.iter().map(|run| self.actual_range(run)).collect()
-        } else {
-            let down = tr!(self.lang, "no node is running", "没有节点在运行");
-            vec![all_slots(Fill::Unserved, Phrase::new(down, Ink::Bad))]
-        };
+        let mut maps = self.maps_of_sides();
+        if maps.is_empty() {
+            maps.push(plain_map(String::new(), self.actual_ranges()));
+        }
+        maps[0].marks = self.slot_marks(cue);
+        maps[0].lit = cue.has(&Pointer::Slots);
         let believed = Vec::from_iter(cue.pointers.iter().filter_map(|it| self.pointed_map(it)));
-        let title =
-            if believed.is_empty() { String::new() } else { tr!(self.lang, "actual", "实际") };
-        let marks = self.slot_marks(cue);
-        let mut maps = vec![SlotMap { title, ranges, marks, lit: cue.has(&Pointer::Slots) }];
+        if !believed.is_empty() {
+            maps.truncate(1);
+            maps[0].title = tr!(self.lang, "actual", "实际");
+            maps[0].ranges = self.actual_ranges();
+        }
         maps.extend(believed);
         maps
+    }
+
+    fn actual_ranges(&self) -> Vec<SlotRange> {
+        if self.world.servers().next().is_none() {
+            let down = tr!(self.lang, "no node is running", "没有节点在运行");
+            return vec![all_slots(Fill::Unserved, Span::new(down, Ink::Bad))];
+        }
+        let is_served = |run: &SlotRun, owner: usize| {
+            self.is_serving(owner) && (!self.is_unserved(run) || self.is_reached_by_some(owner))
+        };
+        self.view.slots.iter().map(|run| self.range(run, is_served)).collect()
+    }
+
+    fn is_serving(&self, master: usize) -> bool {
+        self.node(master).process == Process::Up && !self.refuses_writes(master)
+    }
+
+    fn range(&self, run: &SlotRun, is_served: impl Fn(&SlotRun, usize) -> bool) -> SlotRange {
+        let mut range = self.believed_range(run.first, run.last, run.owner);
+        if run.owner.is_some_and(|owner| self.is_node(owner) && !is_served(run, owner)) {
+            range.fill = Fill::Unserved;
+        }
+        range
+    }
+
+    /// Returns the sides of a partition that have a map of their own, the main one first.
+    fn sides_with_maps(&self) -> Vec<(&[usize], usize)> {
+        let mut sides = Vec::new();
+        for side in self.sides().iter() {
+            let running =
+                side.iter().copied().filter(|&it| self.is_node(it) && self.is_responsive(it));
+            let owns_slots = |node: usize| self.is_master(node) && self.node(node).slots > 0;
+            let has_client = side.iter().any(|host| self.client_hosts().contains(host));
+            match running.min_by_key(|&node| (!owns_slots(node), node)) {
+                Some(node) if owns_slots(node) || has_client => sides.push((&side[..], node)),
+                _ if sides.is_empty() => break,
+                _ => {}
+            }
+        }
+        if sides.len() > 1 { sides } else { Vec::new() }
+    }
+
+    /// Returns what each side of a partition believes, and can serve.
+    fn maps_of_sides(&self) -> Vec<SlotMap> {
+        let mut maps = Vec::new();
+        for (side, speaker) in self.sides_with_maps() {
+            let runs = self.world.view(Observer::Node(HostId::new(speaker))).slots;
+            let is_served = |_: &SlotRun, owner| side.contains(&owner) && self.is_serving(owner);
+            let name = self.name(speaker);
+            let title = tr!(self.lang, "{name}'s side", "{name} 一侧");
+            maps.push(plain_map(
+                title,
+                runs.iter().map(|run| self.range(run, is_served)).collect(),
+            ));
+        }
+        maps
+    }
+
+    /// Returns the latest writes, each on the map of its client's side.
+    pub(super) fn landed_writes(&self, maps: &[SlotMap]) -> Vec<LandedWrite> {
+        let sides = if maps.iter().skip(1).any(|map| map.lit) {
+            Vec::new()
+        } else {
+            self.sides_with_maps()
+        };
+        let mut landed = Vec::new();
+        // Failures from before a promotion would contradict the new owner.
+        let promoted =
+            self.failover().filter(|it| it.winner.is_some()).map(|it| it.last_phase_end());
+        for write in self.writes_since(self.ago(WRITE_SHOWN).max(promoted.unwrap_or_default())) {
+            let map = sides.iter().position(|(side, _)| side.contains(&write.client)).unwrap_or(0);
+            let Some((slot, shown)) = write.slot.zip(maps.get(map)) else { continue };
+            // A success from before the fault would contradict the hatching.
+            if !write.succeeded() || shown.range_of(slot).fill == Fill::Served {
+                landed.push(LandedWrite { map, slot, failed: !write.succeeded() });
+            }
+        }
+        landed.split_off(landed.len().saturating_sub(MAX_WRITES))
+    }
+
+    /// Names the map, and explains the signs that are on it.
+    pub(super) fn map_title(&self, stage: &StageFrame) -> Option<PartTitle> {
+        let has = |fill| stage.maps.iter().flat_map(|map| &map.ranges).any(|it| it.fill == fill);
+        let mut notes = Vec::new();
+        if stage.maps.len() > 1 && stage.wall.is_some() && !stage.maps[1].lit {
+            notes.push(tr!(self.lang, "each side has its own map", "每一侧都有自己的映射表"));
+        }
+        if has(Fill::Stale) {
+            notes.push(tr!(self.lang, "≠ is out of date", "≠ 表示已过时"));
+        }
+        if has(Fill::Unserved) {
+            notes.push(tr!(self.lang, "hatched slots are not served", "斜线表示无法服务"));
+        }
+        if stage.writes.iter().any(|write| write.failed) {
+            notes.push(tr!(self.lang, "× is a failed write", "× 是失败的写入"));
+        } else if !stage.writes.is_empty() {
+            notes.push(tr!(self.lang, "a dot is a write", "每个点是一次写入"));
+        }
+        let mut forms = vec![
+            ["16,384".into()].iter().chain(&notes).cloned().collect::<Vec<String>>().join(" · "),
+        ];
+        forms.extend((1..=notes.len()).rev().map(|count| notes[..count].join(" · ")));
+        let name = tr!(self.lang, "Hash slots", "哈希槽");
+        self.is_cluster().then(|| PartTitle { name, note: Phrase::of(forms, Ink::Faint) })
     }
 
     fn pointed_map(&self, pointer: &Pointer) -> Option<SlotMap> {
@@ -65,26 +165,33 @@ impl Scene<'_> {
     fn slot_marks(&self, cue: &Cue) -> Vec<SlotMark> {
         let mut marks = self.pointed_slots(cue);
         for MovingSlot { slot, from, to } in self.moving_slots() {
-            let from = self.name(from);
-            let to = self.name(to);
-            let forms = [
-                tr!(
-                    self.lang,
-                    "slot {slot} is moving from {from} to {to}",
-                    "槽 {slot} 正从 {from} 迁往 {to}"
-                ),
-                tr!(self.lang, "{slot}: {from} → {to}", "{slot}：{from} → {to}"),
-            ];
-            let label = Phrase::of(forms, Ink::Accent);
+            let [from, to] = [from, to].map(|node| self.name(node));
+            let text = tr!(self.lang, "slot {slot}: {from} → {to}", "槽 {slot}：{from} → {to}");
+            let label = Phrase::new(text, Ink::Warn).or(slot.to_string());
             match marks.iter_mut().find(|mark| mark.slot == slot) {
                 Some(mark) => mark.label = label,
                 None => marks.push(SlotMark { slot, label, lit: false }),
             }
         }
         if marks.is_empty() {
-            marks.extend(self.followed_slot());
+            marks.extend(self.followed_slot().or_else(|| self.sliver_mark()));
         }
         marks
+    }
+
+    /// Names a master whose range is too narrow for its name: that of the latest failover, or one
+    /// of a few masters.
+    fn sliver_mark(&self) -> Option<SlotMark> {
+        let subject = self.story().and_then(|story| self.shard_of(story.attempt.victim));
+        let is_few = self.view.slots.len() <= FEW_RANGES;
+        self.view.slots.iter().find_map(|run| {
+            let owner = run.owner.filter(|&owner| self.is_node(owner))?;
+            let matters = is_few || subject.is_some_and(|shard| shard.master == owner);
+            let text = format!("{}: {}–{}", self.name(owner), run.first, run.last);
+            let label = Phrase::new(text, self.colour(owner)).or(self.name(owner));
+            let mark = SlotMark { slot: run.first.midpoint(run.last), label, lit: false };
+            (matters && usize::from(self.node(owner).slots) < NARROW_SHARE).then_some(mark)
+        })
     }
 
     pub(super) fn pointed_slots(&self, cue: &Cue) -> Vec<SlotMark> {
@@ -109,141 +216,34 @@ impl Scene<'_> {
         self.node_hosts().filter_map(moving).collect()
     }
 
-    fn range_service(&self, run: &SlotRun, owner: usize) -> RangeService {
-        let process = self.node(owner).process;
-        if process != Process::Up {
-            RangeService::NotUp(process)
-        } else if self.is_refusing(owner) {
-            RangeService::Refusing
-        } else if let Some(rival) = self.other_claimant(owner, run.first) {
-            RangeService::ContestedBy(rival)
-        } else if let Some(client) = self.excluded_client(owner) {
-            RangeService::NotFor(client)
-        } else if self.is_unserved(run) {
-            match self.service.reason_of(HostId::new(owner)) {
-                Some(Reason::CutOff) if self.is_cut_off(owner) => RangeService::CutOff,
-                Some(Reason::CutOff) => RangeService::OutOfReach,
-                _ => RangeService::NoWrites,
-            }
-        } else {
-            RangeService::Serving
-        }
-    }
-
-    fn actual_range(&self, run: &SlotRun) -> SlotRange {
-        let Some(owner) = run.owner else { return self.believed_range(run.first, run.last, None) };
-        let service = self.range_service(run, owner);
-        let is_served = match service {
-            RangeService::Serving | RangeService::NotFor(_) => true,
-            RangeService::ContestedBy(_) => {
-                !self.is_unserved(run) || self.excluded_client(owner).is_some()
-            }
-            _ => false,
-        };
-        let (fill, ink) =
-            if is_served { (Fill::Served, self.colour(owner)) } else { (Fill::Unserved, Ink::Bad) };
-        let label = Phrase::of(self.range_labels(owner, service), ink);
-        SlotRange { first: run.first, last: run.last, fill, label }
-    }
-
-    /// Returns the forms of a range's label, longest first.
-    fn range_labels(&self, owner: usize, service: RangeService) -> Vec<String> {
-        let name = self.name(owner).to_string();
-        match service {
-            RangeService::Serving => vec![name],
-            RangeService::NotUp(process) => {
-                let state = if process.is_down() {
-                    localized("down", "宕机")
-                } else {
-                    words::process(process)
-                };
-                vec![format!("{name} {}", state.get(self.lang)), format!("✗ {name}")]
-            }
-            RangeService::Refusing => vec![
-                tr!(self.lang, "{name} not serving", "{name} 不提供服务"),
-                tr!(self.lang, "{name} refuses", "{name} 拒绝"),
-                name,
-            ],
-            RangeService::ContestedBy(rival) => self.rival_claims(owner, rival),
-            RangeService::NotFor(client) => {
-                let client = self.name(client);
-                vec![
-                    tr!(self.lang, "{name}, but not for {client}", "{name}，但 {client} 连不上"),
-                    name,
-                ]
-            }
-            RangeService::CutOff => vec![tr!(self.lang, "{name} cut off", "{name} 已断开"), name],
-            RangeService::OutOfReach => {
-                vec![tr!(self.lang, "{name} out of reach", "连不上 {name}"), name]
-            }
-            RangeService::NoWrites => {
-                vec![tr!(self.lang, "{name} takes no writes", "{name} 不接受写入"), name]
-            }
-        }
-    }
-
     /// Whether some client cannot write to any slot of the range.
     pub(super) fn is_unserved(&self, run: &SlotRun) -> bool {
         let unserved = &self.service.unserved;
         self.world.formed_at.is_some() && (run.first..=run.last).all(|slot| unserved.contains(slot))
     }
 
-    /// Returns a client that cannot reach a master, if others can.
-    fn excluded_client(&self, master: usize) -> Option<usize> {
-        let is_excluded = |client: &usize| {
-            self.service.cut_pairs.contains(&(HostId::new(*client), HostId::new(master)))
+    /// Whether some clients can reach a master, and others cannot.
+    fn is_reached_by_some(&self, master: usize) -> bool {
+        let is_excluded = |client: usize| {
+            self.service.cut_pairs.contains(&(HostId::new(client), HostId::new(master)))
         };
-        if self.client_hosts().all(|client| is_excluded(&client)) {
-            return None;
-        }
-        self.client_hosts().find(is_excluded)
-    }
-
-    fn rival_claims(&self, owner: usize, rival: usize) -> Vec<String> {
-        let epoch = self.node(owner).epoch;
-        let rival_epoch = self.node(rival).epoch;
-        let owner = self.name(owner);
-        let rival = self.name(rival);
-        vec![
-            tr!(
-                self.lang,
-                "{owner} in epoch {epoch}, {rival} in epoch {rival_epoch}",
-                "{owner} 在纪元 {epoch}，{rival} 在纪元 {rival_epoch}"
-            ),
-            tr!(
-                self.lang,
-                "{owner} epoch {epoch}, {rival} epoch {rival_epoch}",
-                "{owner} 纪元 {epoch}，{rival} 纪元 {rival_epoch}"
-            ),
-            tr!(self.lang, "{owner} or {rival}?", "{owner} 还是 {rival}？"),
-            owner.into(),
-        ]
-    }
-
-    /// Returns another running master that also claims the slot.
-    fn other_claimant(&self, owner: usize, slot: u16) -> Option<usize> {
-        let claims = |node: usize| {
-            self.world.claimed(HostId::new(node)).is_some_and(|slots| slots.contains(slot))
-        };
-        let mut others = self.shard_of(owner)?.nodes.iter().copied();
-        others.find(|&node| node != owner && self.is_master(node) && claims(node))
+        self.client_hosts().any(is_excluded) && !self.client_hosts().all(is_excluded)
     }
 
     pub(super) fn believed_range(&self, first: u16, last: u16, owner: Option<usize>) -> SlotRange {
-        match owner.filter(|&owner| self.is_node(owner)) {
-            Some(owner) => {
-                let label = Phrase::new(self.name(owner), self.colour(owner));
-                SlotRange { first, last, fill: Fill::Served, label }
-            }
-            None => {
-                let label = Phrase::new(tr!(self.lang, "no owner", "未分配"), Ink::Faint);
-                SlotRange { first, last, fill: Fill::Unassigned, label }
-            }
-        }
+        let (fill, owner) = match owner.filter(|&owner| self.is_node(owner)) {
+            Some(owner) => (Fill::Served, Span::new(self.name(owner), self.colour(owner))),
+            None => (Fill::Unassigned, Span::new(tr!(self.lang, "no owner", "未分配"), Ink::Faint)),
+        };
+        SlotRange { first, last, fill, owner }
     }
 }
 
+fn plain_map(title: String, ranges: Vec<SlotRange>) -> SlotMap {
+    SlotMap { title, ranges, marks: Vec::new(), lit: false }
+}
+
 /// Returns one range of all slots.
-pub(super) fn all_slots(fill: Fill, label: Phrase) -> SlotRange {
-    SlotRange { first: 0, last: SLOTS - 1, fill, label }
+pub(super) fn all_slots(fill: Fill, owner: Span) -> SlotRange {
+    SlotRange { first: 0, last: SLOTS - 1, fill, owner }
 }

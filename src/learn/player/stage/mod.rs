@@ -2,14 +2,13 @@
 //! and on the page.
 //!
 //! A [`Scene`] works out what is going on at a [`RunMoment`], and [`Scene::stage`] turns that into
-//! the [`StageFrame`] to draw. Both depend only on the past, so going back in time shows the same
-//! picture. Start with `parts`. `subject` chooses among them, `caption` has the sentences, and
-//! each other file builds one kind of part.
+//! the [`StageFrame`] to draw. Both show only the past, and going back in time shows the same
+//! picture. Start with `parts`. `subject` chooses among them, `caption` has the sentences,
+//! `timeline` the figure of a failover, and each other file builds one kind of part.
 
 mod actors;
 mod arrows;
 mod at_risk;
-mod axis;
 mod beliefs;
 mod believed_map;
 mod blind;
@@ -29,9 +28,8 @@ mod hosts;
 mod inquiry;
 mod key_figures;
 mod labels;
-mod lanes;
+mod lens;
 mod map;
-mod meters;
 mod pace;
 mod packet;
 mod parts;
@@ -43,10 +41,10 @@ mod shards;
 mod sides;
 mod situation;
 mod status;
-mod strips;
 mod subject;
-mod suspicion;
 mod table;
+mod tallies;
+mod timeline;
 mod timers;
 mod transcript;
 mod view_figures;
@@ -55,22 +53,22 @@ mod watch;
 mod writes;
 
 pub(crate) use caption::Guide;
-pub(crate) use lanes::fold_lanes;
-pub(crate) use pace::{PhaseCaption, look_ahead, rewind_to_short_phase, visible_time};
+pub(crate) use pace::{Pace, look_ahead, rewind_to_command};
 pub(crate) use parts::*;
-pub(crate) use shards::successor;
+pub(crate) use shards::{SHARD_COLOURS, successor};
 pub(crate) use situation::Situation;
 pub(crate) use subject::MAX_FIGURES;
 pub(crate) use table::{NodeGroup, StageTable};
+pub(crate) use timeline::{DURATION_WIDTH, FigureRoom, Lane, LaneMessage, PhaseColumn, TimeFigure};
 
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use self::{
-    at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, seating::Seating,
-    shards::StageShard, sides::PartitionSides,
+    at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, shards::StageShard,
+    sides::PartitionSides, timeline::Story,
 };
-use super::{accounts::Accounts, protection::Prospect};
-use crate::base::{Dur, Id, Lang, SimTime};
+use super::{accounts::Accounts, panels::Ink, protection::Prospect};
+use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};
 use crate::trace::{Event, HostId};
@@ -93,8 +91,10 @@ pub(crate) struct Cue {
     pub only_typed: bool,
     /// Whether the transcript has earlier commands, too.
     pub has_history: bool,
-    /// Whether any stop of the lesson shows a believed map, so that its row stays reserved.
-    pub has_second_map: bool,
+    /// The room for the timeline.
+    pub room: FigureRoom,
+    /// The index of the failover that the viewer has chosen instead of the latest.
+    pub failover: Option<usize>,
     /// The wall-clock time spent at a stop, during which the latest heartbeats repeat.
     pub stopped_for: Dur,
     /// The node or client whose beliefs are shown instead of the truth.
@@ -132,8 +132,6 @@ pub(crate) struct RunMoment<'a> {
     /// Lost writes are shown as far as they have been counted.
     pub accounts: &'a Accounts,
     pub lang: Lang,
-    /// The simulated time for which a message stays visible: see [`visible_time`].
-    pub message_time: Dur,
 }
 
 /// What is going on at a moment.
@@ -143,6 +141,7 @@ pub(crate) struct Scene<'a> {
     lanes: &'a Lanes,
     accounts: &'a Accounts,
     lang: Lang,
+    /// The simulated time for which a message stays visible: see [`Scene::play_at`].
     message_time: Dur,
     view: ClusterView,
     service: Service,
@@ -159,6 +158,9 @@ struct SceneCache<'a> {
     sides: OnceCell<PartitionSides>,
     failover: OnceCell<Option<FailoverProgress>>,
     situation: OnceCell<Situation>,
+    horizon: OnceCell<SimTime>,
+    story: OnceCell<Option<Story>>,
+    colours: OnceCell<Vec<usize>>,
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }
@@ -173,7 +175,7 @@ impl<'a> Scene<'a> {
             lanes: moment.lanes,
             accounts: moment.accounts,
             lang: moment.lang,
-            message_time: moment.message_time,
+            message_time: Dur::ZERO,
             view: world.view_in(Observer::Truth, moment.lang),
             service,
             account,
@@ -189,28 +191,35 @@ impl<'a> Scene<'a> {
     /// Returns the picture of this moment, with the figures and highlights that the cue asks for.
     pub fn stage(&self, cue: &Cue) -> StageFrame {
         if cue.is_blind {
-            return self.blind_stage(cue);
+            let stage = self.blind_stage(cue);
+            return StageFrame { titles: self.titles(&stage, cue), ..stage };
         }
         let at_risk = self.writes_at_risk(cue);
-        let Seating { columns, sentinels } = self.seating();
         let subject = self.subject(cue, &at_risk);
+        let maps = self.maps(cue);
         let mut stage = StageFrame {
             status: self.status(),
-            maps: self.maps(cue),
+            now: self.relative(self.now()).max(0),
+            titles: StageTitles::default(),
+            writes: self.landed_writes(&maps),
             clients: self.client_actors(cue),
-            shards: self.server_columns(&columns, &at_risk, cue),
-            sentinels: self.sentinel_actors(&sentinels, cue),
+            shards: self.server_columns(&self.columns(), &at_risk, cue),
+            sentinels: self.sentinel_actors(cue),
             wall: self.wall(cue),
             mesh: subject.links_of.map_or(Vec::new(), |node| self.links(node, cue)),
             packets: subject.links_of.map_or(Vec::new(), |node| self.packets(node, cue)),
             arrows: self.arrows(cue, &subject),
-            timeline: self.axis(cue, &subject, &at_risk),
+            lens: None,
+            timeline: None,
+            maps,
             figures: subject.figures,
             transcript: subject.transcript,
         };
+        self.add_main_figure(&mut stage, cue);
         if let Some(eyes) = cue.eyes {
             self.look_through(eyes, &mut stage, cue);
         }
+        stage.titles = self.titles(&stage, cue);
         stage
     }
 
@@ -229,9 +238,21 @@ impl<'a> Scene<'a> {
         columns.iter().map(|nodes| nodes.iter().map(actor).collect()).collect()
     }
 
-    fn wall(&self, cue: &Cue) -> Option<Wall> {
-        let lit = cue.has(&Pointer::Wall);
-        self.is_partitioned().then(|| Wall { sides: self.cut_off_sides().to_vec(), lit })
+    fn titles(&self, stage: &StageFrame, cue: &Cue) -> StageTitles {
+        let title =
+            |name: String, note: String| PartTitle { name, note: Phrase::new(note, Ink::Faint) };
+        let mut titles = StageTitles { slots: self.map_title(stage), ..StageTitles::default() };
+        if let Some(conf) = self.world.plan.nodes.iter().find_map(|node| node.sentinel.as_ref()) {
+            let quorum = self
+                .quorum()
+                .filter(|_| !cue.is_blind)
+                .map(|it| tr!(self.lang, "quorum {it}", "法定人数 {it}"));
+            let groups = Vec::from_iter(conf.masters.iter().map(|master| master.name.as_str()));
+            titles.sentinels =
+                Some(title(tr!(self.lang, "Sentinels", "哨兵"), quorum.unwrap_or_default()));
+            titles.servers = Some(title(tr!(self.lang, "Servers", "数据节点"), groups.join(" ")));
+        }
+        titles
     }
 
     fn now(&self) -> SimTime {

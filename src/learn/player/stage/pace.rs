@@ -1,138 +1,139 @@
-//! The pace that suits the moment: slow for a vote, and with time to read each caption.
+//! The pace of a failover. Each phase takes as long to watch as its caption takes to read, and its
+//! events share that time. For that, the run is simulated a little ahead of what is shown.
 
-use serde::Serialize;
-
-use super::{Scene, Situation, failover::VoteRequest};
+use super::{Scene, Situation};
 use crate::base::{Dur, SimTime};
 use crate::learn::player::speed::Speed;
-use crate::scenario::lesson::shown::SPEEDS;
 use crate::scenario::lesson::text::reading_time;
 use crate::trace::Fact;
-use crate::trace::phase::Phase;
 use crate::trace::sentinel::Kind;
-use crate::world::probe::lanes::MarkKind;
 use crate::world::time_travel::Timeline;
 
 /// The wall-clock time for which a message stays visible. Most arrive within a millisecond.
 const MESSAGE_SHOWN: Dur = Dur::ms(800);
-/// A vote that takes longer than this is not followed.
-pub(super) const MAX_FLIGHT: Dur = Dur::ms(200);
-/// The longest wall-clock time that a vote may take in slow motion.
-const SLOW_VOTE: Dur = Dur::secs(5);
-/// The simulated time for which playback stays slow after a failure is agreed on.
-const AGREEMENT_SHOWN: Dur = Dur::ms(1500);
-/// After this much of a silence, its caption has been read.
-const LONG_SILENCE: Dur = Dur::secs(6);
-/// A suspicion that follows another within this time begins no phase.
-const SAME_SUSPICION: Dur = Dur::secs(1);
-const AGREEMENT_SPEED: Speed = Speed { simulated: 2, real: 10 };
-/// Speeds for votes, which are slower than any that the user can choose, as pairs of simulated
-/// and real time.
-const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
+/// The wall-clock time of a phase without a caption, and the most with one.
+const SHORTEST_PHASE: Dur = Dur::secs(2);
+const LONGEST_PHASE: Dur = Dur::secs(7);
+/// The most wall-clock time in which the present moves on by a column.
+const LONGEST_COLUMN: Dur = Dur::ms(850);
+/// An event gets as much time as this many columns of the figure, besides those that lead to it.
+const EVENT_COLUMNS: u64 = 2;
+/// A failover is foreseen up to a multiple of the first time, plus the second.
+const HORIZON_STEP: Dur = Dur::secs(10);
+const HORIZON: Dur = Dur::secs(30);
+/// How far beyond a promotion the first write is looked for.
+pub(super) const FIRST_WRITE_FORESEEN: Dur = Dur::secs(2);
+/// The most simulated time of one look ahead. It may find the promotion, and be the last.
+const LOOK_AHEAD_STEP: Dur = Dur::secs(3);
 
-/// Returns the simulated time for which a message stays visible at this speed.
-pub(crate) fn visible_time(speed: Speed) -> Dur {
-    speed.simulated_in(MESSAGE_SHOWN).min(MESSAGE_SHOWN)
+/// How to play on from a moment of a failover.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Pace {
+    /// Its simulated time is that between the last event and the next.
+    pub speed: Speed,
+    /// The next event, from which on another speed holds.
+    pub until: SimTime,
+    /// The next change of the caption.
+    pub next_phase: SimTime,
 }
 
-/// If a phase that may be shorter than a frame has begun after `before`, goes back to that moment
-/// so that it can be watched, and returns true.
-pub(crate) fn rewind_to_short_phase(timeline: &mut Timeline, before: SimTime) -> bool {
+/// If a command has begun a failover after `before`, goes back to that moment and returns true.
+/// The whole of it may be shorter than a frame.
+pub(crate) fn rewind_to_command(timeline: &mut Timeline, before: SimTime) -> bool {
     let record = timeline.record();
-    let (past, since) = record.split_at(record.partition_point(|event| event.at <= before));
-    let mut recent = past.iter().rev().take_while(|event| event.at + SAME_SUSPICION > before);
-    let is_suspected = recent.any(|event| matches!(event.fact, Fact::Pfail { .. }));
-    let mut passed = since.iter().take_while(|event| event.at <= timeline.now());
-    let first = passed.find(|event| match &event.fact {
-        Fact::Sentinel(news) => matches!(news.event, Kind::Sdown | Kind::Odown | Kind::Elected),
-        Fact::Pfail { .. } => !is_suspected,
-        fact => matches!(fact, Fact::ElectionStarted { .. }),
-    });
-    let Some(at) = first.map(|event| event.at) else { return false };
-    timeline.seek(at);
-    look_ahead(timeline);
-    true
+    let since = record[record.partition_point(|event| event.at <= before)..].iter();
+    let mut passed = since.take_while(|event| event.at < timeline.now());
+    let command = passed.find(|event| may_be_command(&event.fact)).map(|event| event.at);
+    command.inspect(|at| timeline.seek(*at)).is_some()
 }
 
-/// If a vote may be on its way, simulates until it has arrived and goes back. The
-/// stage needs both ends of a message to draw it.
-pub(crate) fn look_ahead(timeline: &mut Timeline) {
-    let now = timeline.now();
-    let record = timeline.record();
-    let recent = record[..record.partition_point(|event| event.at <= now)].iter().rev();
-    let mut recent = recent.take_while(|event| event.at + MAX_FLIGHT > now);
-    let sent = recent.find(|event| matches!(event.fact, Fact::ElectionStarted { .. }));
-    if let Some(end) = sent.map(|event| event.at + MAX_FLIGHT)
-        && timeline.known_to() < end
-    {
-        timeline.seek(end);
-        timeline.seek(now);
+fn may_be_command(fact: &Fact) -> bool {
+    match fact {
+        Fact::Sentinel(news) => news.event == Kind::TryFailover,
+        _ => matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver),
     }
 }
 
-/// The caption of a phase of a failover. Playback does not leave it before it has been read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct PhaseCaption {
-    /// The text without its numbers, which may change from frame to frame.
-    pub wording: String,
-    /// The wall-clock time that it takes to read.
-    pub reading_ms: u64,
+/// Simulates about `events` more events towards the time that [`Scene::foresight`] asks for, and
+/// returns to the present.
+pub(crate) fn look_ahead(timeline: &mut Timeline, until: SimTime, events: u64) {
+    let now = timeline.now();
+    let known = timeline.known_to();
+    timeline.seek(known);
+    timeline.seek_at_most(until.min(known + LOOK_AHEAD_STEP), events);
+    timeline.seek(now);
 }
 
 impl Scene<'_> {
-    /// Returns `None` unless a failover is under way.
-    pub fn phase_caption(&self) -> Option<PhaseCaption> {
-        let situation = self.situation();
-        let is_under_way =
-            situation.victim().is_some() || matches!(situation, Situation::Won { .. });
-        if !is_under_way || self.is_stuck() {
-            return None;
-        }
-        let sentences = self.guide(None, None).sentences;
-        let text = Vec::from_iter(sentences.into_iter().map(|it| it.text)).join(" ");
-        Some(PhaseCaption {
-            wording: text.replace(char::is_numeric, ""),
-            reading_ms: reading_time(&text).as_ms(),
+    /// Lets the messages that have just arrived stay visible for long enough at this speed.
+    pub fn play_at(&mut self, speed: Speed) {
+        self.message_time = speed.simulated_in(MESSAGE_SHOWN).min(MESSAGE_SHOWN);
+    }
+
+    /// Returns the time up to which the figure may know the future. That is the present, unless a
+    /// failover is under way.
+    pub(super) fn horizon(&self) -> SimTime {
+        *self.derived.horizon.get_or_init(|| {
+            let rounded = SimTime(self.now().0.next_multiple_of(HORIZON_STEP.0));
+            if self.is_failing_over() { rounded + HORIZON } else { self.now() }
         })
     }
 
-    /// Returns the speed for this moment, or `None` if any will do.
-    pub fn speed(&self) -> Option<Speed> {
-        if let Some(took) = self.vote_in_progress() {
-            // The last tenth passes at once, with the instant in which the result spreads.
-            if self.now().since(self.latest_vote_request()?.at) * 10 > took * 9 {
-                return Some(Speed::REAL_TIME);
-            }
-            let is_fast_enough = |speed: &Speed| took <= speed.simulated_in(SLOW_VOTE);
-            return SLOWEST.into_iter().chain(SPEEDS).map(Speed::from).find(is_fast_enough);
+    fn is_failing_over(&self) -> bool {
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
+            return false;
         }
-        let is_long = self.failover().is_some_and(|it| it.began < self.ago(LONG_SILENCE));
-        let agreed = self.failover().and_then(|f| f.end_of(Phase::Agreement));
-        match self.situation() {
-            Situation::Failed(_) if agreed > Some(self.ago(AGREEMENT_SHOWN)) => {
-                Some(AGREEMENT_SPEED)
-            }
-            Situation::Silent(_) if is_long => Some(Speed::times(3)),
-            Situation::Silent(_)
-            | Situation::Promoting { .. }
-            | Situation::Suspected(_)
-            | Situation::Failed(_)
-            | Situation::Voting { .. }
-            | Situation::Won { .. } => Some(Speed::REAL_TIME),
-            _ => None,
-        }
+        let is_missed = self.shards().iter().any(|shard| self.needs_replacing(shard.master));
+        let mut recent = self.events_since(self.ago(FIRST_WRITE_FORESEEN)).iter();
+        is_missed && !self.is_stuck()
+            || matches!(self.situation(), Situation::Won { .. } | Situation::Promoting { .. })
+            || recent.any(|it| may_be_command(&it.fact) || matches!(it.fact, Fact::Promoted { .. }))
     }
 
-    /// If the masters of a cluster are voting, returns how long the whole vote takes.
-    pub(super) fn vote_in_progress(&self) -> Option<Dur> {
-        let VoteRequest { candidate, at: asked } = self.latest_vote_request()?;
-        if self.is_sentinel(candidate) {
+    /// Returns the time up to which the run must be simulated for this picture, if it is not yet.
+    pub fn foresight(&self) -> Option<SimTime> {
+        let mut needed = self.horizon();
+        if needed <= self.timeline.known_to() {
             return None;
         }
-        let limit = asked + MAX_FLIGHT;
-        let mut marks = self.lanes.lanes[candidate].marks.iter();
-        let won = marks.find(|m| m.kind == MarkKind::Won && (asked..=limit).contains(&m.at));
-        let end = won.map_or(limit, |mark| mark.at);
-        (self.now() < end).then(|| end.since(asked))
+        let ends =
+            self.attempts().into_iter().map(|it| Some(it.promotion?.at + FIRST_WRITE_FORESEEN));
+        let last_end = ends.collect::<Option<Vec<_>>>().and_then(|ends| ends.into_iter().max());
+        if let Some(end) = last_end.filter(|end| *end > self.now()) {
+            needed = needed.min(end);
+        }
+        (needed > self.timeline.known_to()).then_some(needed)
+    }
+
+    /// Returns `None` unless a failover is under way whose next event is known.
+    pub fn pace(&self, has_caption: bool) -> Option<Pace> {
+        if self.horizon() == self.now() {
+            return None;
+        }
+        let spacing = self.usual_spacing()?;
+        let stops = &spacing.stops;
+        let around = spacing.around(self.now());
+        let from = stops[around.start].at?;
+        let until = stops[around.end].at?;
+        let first = stops[..around.end].iter().rposition(|stop| stop.is_turn).unwrap_or(0);
+        let mut known = (around.end..stops.len()).filter(|&index| stops[index].at.is_some());
+        let last = known.clone().find(|&index| stops[index].is_turn).or(known.next_back())?;
+        let weight = |end: usize| {
+            let columns = u64::from(stops[end].x - stops[end - 1].x) + EVENT_COLUMNS;
+            if stops[end].at > stops[end - 1].at { columns } else { 0 }
+        };
+        let phase_time = if has_caption { self.caption_time() } else { SHORTEST_PHASE };
+        let whole: u64 = (first + 1..=last).map(weight).sum();
+        let real = (phase_time.0 * weight(around.end)).checked_div(whole).filter(|&it| it > 0)?;
+        let columns = u64::from(stops[around.end].x - stops[around.start].x).max(1);
+        let speed =
+            Speed { simulated: until.since(from).0, real: real.min(LONGEST_COLUMN.0 * columns) };
+        Some(Pace { speed, until, next_phase: stops[last].at? })
+    }
+
+    fn caption_time(&self) -> Dur {
+        let sentences = self.guide(None, None).sentences;
+        let text = Vec::from_iter(sentences.into_iter().map(|it| it.text)).join(" ");
+        reading_time(&text).clamp(SHORTEST_PHASE, LONGEST_PHASE)
     }
 }

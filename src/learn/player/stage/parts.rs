@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::TimeFigure;
 use crate::learn::player::panels::Ink;
 
 /// Positions along a bar or an arrow are fractions of this number.
@@ -16,8 +17,15 @@ pub(crate) const FULL_LENGTH: u32 = 1000;
 pub(crate) struct StageFrame {
     /// The state of the deployment in a word or two, then the number of lost writes, if any.
     pub status: Vec<Span>,
-    /// The slot map, then those of clients. Empty if the deployment is not a cluster.
+    /// Microseconds since the deployment was formed.
+    #[serde(skip)]
+    pub now: i64,
+    /// The names of the slot map, the sentinels and their servers, as far as there are any.
+    pub titles: StageTitles,
+    /// The slot map, then those of other sides and of clients. Empty outside a cluster.
     pub maps: Vec<SlotMap>,
+    /// The latest writes, oldest first.
+    pub writes: Vec<LandedWrite>,
     pub clients: Vec<Actor>,
     /// Columns of nodes. The first node of a column stands on top, and the others below it. A node
     /// keeps its place during a failover.
@@ -27,8 +35,10 @@ pub(crate) struct StageFrame {
     pub mesh: Vec<MeshLink>,
     pub packets: Vec<ShownPacket>,
     pub arrows: Vec<Arrow>,
+    /// There is either a lens or a timeline.
+    pub lens: Option<SlotLens>,
+    pub timeline: Option<TimeFigure>,
     pub figures: Vec<Figure>,
-    pub timeline: TimeAxis,
     /// The latest commands with their replies, oldest first.
     pub transcript: Vec<ShownExchange>,
 }
@@ -48,6 +58,20 @@ pub(crate) struct Phrase {
     pub ink: Ink,
 }
 
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct StageTitles {
+    pub slots: Option<PartTitle>,
+    pub sentinels: Option<PartTitle>,
+    pub servers: Option<PartTitle>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PartTitle {
+    pub name: String,
+    /// A legend, or the setting that matters most.
+    pub note: Phrase,
+}
+
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct SlotMap {
     /// Whose belief the map shows. Empty if the actual state is the only map.
@@ -63,8 +87,46 @@ pub(crate) struct SlotRange {
     pub first: u16,
     pub last: u16,
     pub fill: Fill,
-    /// The owner, in the colour of its shard.
-    pub label: Phrase,
+    /// In the colour of its shard.
+    pub owner: Span,
+}
+
+/// A write that has just ended.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct LandedWrite {
+    /// The index of the map of its client's side.
+    pub map: usize,
+    pub slot: u16,
+    pub failed: bool,
+}
+
+/// A slot that is the subject, between its neighbours.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotLens {
+    pub name: String,
+    pub title: Option<Phrase>,
+    pub slot: u16,
+    /// In order, with the subject among them.
+    pub cells: Vec<LensCell>,
+    /// The owner of the subject, and the node to which it is moving.
+    pub parts: Vec<LensPart>,
+    /// The title of the map that the cells are compared with. Empty if there is none.
+    pub believer: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct LensCell {
+    pub slot: u16,
+    pub owner: Span,
+    pub fill: Fill,
+    pub believed: Option<Span>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct LensPart {
+    pub holder: Span,
+    /// One or two lines.
+    pub keys: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -101,9 +163,12 @@ pub(crate) struct Actor {
     pub address: String,
     /// Such as "zone a", translated. Empty if the scenario names none.
     pub zone: String,
+    /// The colour of its shard or, if it is silent, of that.
     pub ink: Ink,
-    /// What the host is doing, most important first. The first line is always shown, and for a
-    /// sentinel the first two: its opinion and its vote.
+    /// Whether it is a master that does not refuse commands.
+    #[serde(rename = "isSolid")]
+    pub is_solid: bool,
+    /// What the host is doing, most important first. The first line is always shown.
     pub lines: Vec<Phrase>,
     /// If the first line is about a timeout, how much of it has passed.
     pub timer: Option<u32>,
@@ -116,9 +181,6 @@ pub(crate) struct Actor {
     /// the same states share a row of the table.
     #[serde(skip)]
     pub state: Option<Phrase>,
-    /// The only node that a client writes to.
-    #[serde(skip)]
-    pub target: Option<usize>,
     /// The first and the last slot of each range that it owns.
     #[serde(skip)]
     pub slots: Vec<(u16, u16)>,
@@ -146,6 +208,8 @@ pub(crate) enum ActorKind {
 pub(crate) struct Wall {
     /// The hosts of each side except the main one.
     pub sides: Vec<Vec<usize>>,
+    /// Such as "cut off, with shop".
+    pub label: Phrase,
     pub lit: bool,
 }
 
@@ -194,8 +258,10 @@ pub(crate) struct Arrow {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ArrowKind {
-    /// The writes of a client.
-    Traffic,
+    /// A [`MeshLink`], where the terminal routes it among the arrows. It has no head.
+    Heartbeat,
+    /// The link from a client to its master, while it is the subject.
+    Link,
     Replication,
     /// A link that is cut, although both hosts are on the same side of any wall.
     Cut,
@@ -203,7 +269,7 @@ pub(crate) enum ArrowKind {
     Message,
 }
 
-/// A small picture of one idea, such as a meter or the slot of a key.
+/// A small picture of one idea, such as a timer or the slot of a key.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Figure {
     pub rows: Vec<FigureRow>,
@@ -225,18 +291,10 @@ pub(crate) enum FigureShape {
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct FigureRow {
     pub label: String,
-    pub gauge: Option<Gauge>,
+    /// Segments from left to right. What they leave of [`FULL_LENGTH`] is empty.
+    pub gauge: Option<Vec<Segment>>,
     /// May wrap.
     pub text: Vec<Span>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Gauge {
-    /// Segments from left to right. What they leave of [`FULL_LENGTH`] is empty.
-    Bar(Vec<Segment>),
-    /// One dot for each voter, with a line after the number that is needed.
-    Meter { count: usize, needed: usize, voters: usize, ink: Ink },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -250,66 +308,9 @@ pub(crate) struct Segment {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Texture {
-    Empty,
     Solid,
-    /// Writes that only one node has, or the gap between a replica and its master.
+    /// Commands that wait, or the gap between a replica and its master.
     Hatched,
-    /// Attempts that failed.
-    Failed,
-    Lost,
-}
-
-/// The timeline: outages, faults and writes on one scale. Nothing on it lies after the present.
-/// Times are microseconds since the deployment was formed.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct TimeAxis {
-    pub from: i64,
-    pub to: i64,
-    /// Later than `to` if nothing has happened since then.
-    pub now: i64,
-    /// The distance between two ticks. Both ends are multiples of it.
-    pub step: i64,
-    /// The lane that the caption is about. Each of its phases needs a label, however short it was.
-    pub lane: Option<OutageLane>,
-    /// In the order in which they began.
-    pub other_lanes: Vec<OutageLane>,
-    /// Faults and repairs.
-    pub marks: Vec<TimeMark>,
-    /// A bar from `from` to `to` for each client or shard.
-    pub writes: Option<Figure>,
-    /// Whether it is left out, because this stop of a lesson is about something else.
-    pub is_hidden: bool,
-    pub lit: bool,
-}
-
-/// A failover, or an outage without one.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct OutageLane {
-    /// For example "n4 replaces n1: 8.81 s".
-    pub title: Phrase,
-    /// The phases that have begun. There is at least one.
-    pub phases: Vec<PhaseSpan>,
-    /// More than one if it stands for lanes that have no room.
-    #[serde(skip)]
-    pub count: usize,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct PhaseSpan {
-    pub name: String,
-    pub from: i64,
-    pub to: i64,
-    /// The duration as text.
-    pub took: String,
-    pub is_over: bool,
-    pub ink: Ink,
-    pub lit: bool,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct TimeMark {
-    pub at: i64,
-    pub label: Span,
 }
 
 /// A command and its reply.
@@ -361,16 +362,9 @@ impl ActorKind {
     }
 }
 
-impl Texture {
-    /// Returns the character that stands for the texture in text.
-    pub fn sign(self) -> char {
-        match self {
-            Texture::Empty => '·',
-            Texture::Solid => '▆',
-            Texture::Failed => '×',
-            Texture::Hatched => '▒',
-            Texture::Lost => '▼',
-        }
+impl SlotMap {
+    pub fn range_of(&self, slot: u16) -> &SlotRange {
+        &self.ranges[self.ranges.partition_point(|range| range.last < slot)]
     }
 }
 
@@ -407,13 +401,6 @@ impl Figure {
     }
 }
 
-impl TimeAxis {
-    pub fn is_pointed_at(&self) -> bool {
-        let mut phases = self.lane.iter().flat_map(|lane| &lane.phases);
-        self.lit || phases.any(|phase| phase.lit) || self.writes.as_ref().is_some_and(|it| it.lit)
-    }
-}
-
 impl FigureRow {
     /// Returns a row without a gauge.
     pub fn text(label: impl Into<String>, text: Vec<Span>) -> FigureRow {
@@ -425,6 +412,7 @@ impl StageFrame {
     /// Removes everything that travels.
     pub fn hold_still(&mut self) {
         self.packets.clear();
+        self.writes.clear();
         for arrow in &mut self.arrows {
             arrow.way = None;
         }

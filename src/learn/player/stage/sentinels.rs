@@ -49,10 +49,8 @@ impl<'a> ElectionPart<'a> {
 }
 
 impl Scene<'_> {
-    pub(super) fn sentinel_actors(&self, order: &[usize], cue: &Cue) -> Vec<Actor> {
-        let mut views = self.world.sentinel_views();
-        views.sort_by_key(|view| order.iter().position(|&node| node == view.host.index()));
-        views.iter().map(|view| self.sentinel_actor(view, cue)).collect()
+    pub(super) fn sentinel_actors(&self, cue: &Cue) -> Vec<Actor> {
+        self.world.sentinel_views().iter().map(|view| self.sentinel_actor(view, cue)).collect()
     }
 
     fn sentinel_actor(&self, view: &SentinelView, cue: &Cue) -> Actor {
@@ -62,7 +60,6 @@ impl Scene<'_> {
         }
         let actor = Actor {
             role: tr!(self.lang, "sentinel", "哨兵"),
-            ink: Ink::Paused,
             ..self.bare_actor(node, ActorKind::Sentinel, cue)
         };
         let Some(group) = main_group(view) else {
@@ -75,7 +72,17 @@ impl Scene<'_> {
             MasterVerdict::Up => None,
             _ => opinion.forms.last().map(|shortest| Phrase::new(shortest, opinion.ink)),
         };
-        let lines = vec![opinion, self.describe_election_part(ElectionPart::of(view, group))];
+        let part = ElectionPart::of(view, group);
+        let is_part_news = match part {
+            ElectionPart::Leader | ElectionPart::KnowsItselfAmong(_) => true,
+            ElectionPart::VotedFor(_) | ElectionPart::VotedForItself(_) => group.master.s_down,
+            ElectionPart::Knows(_) => state.is_none() && actor.lit,
+            ElectionPart::NoVote => false,
+        };
+        let mut lines = vec![opinion, self.describe_election_part(part)];
+        if is_part_news && self.silence_timer(node, group).is_none() {
+            lines.reverse();
+        }
         Actor { lines, timer: self.silence_timer(node, group), state, ..actor }
     }
 
@@ -142,11 +149,11 @@ impl Scene<'_> {
         match part {
             ElectionPart::Leader => {
                 let text = tr!(self.lang, "leads the failover", "主持故障转移");
-                Phrase::new(text, Ink::Accent).or(tr!(self.lang, "leader", "领头"))
+                Phrase::new(text, Ink::Strong).or(tr!(self.lang, "leader", "领头"))
             }
             ElectionPart::VotedForItself(leader) => {
                 let text = tr!(self.lang, "voted for itself", "投给了自己");
-                Phrase::new(text, Ink::Good).or(tr!(self.lang, "vote: {leader}", "投 {leader}"))
+                Phrase::new(text, Ink::Strong).or(tr!(self.lang, "vote: {leader}", "投 {leader}"))
             }
             ElectionPart::VotedFor(leader) => self.vote_line(leader),
             ElectionPart::NoVote => Phrase::new(NO_VOTE.get(self.lang), Ink::Faint),

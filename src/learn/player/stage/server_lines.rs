@@ -373,7 +373,7 @@ impl Scene<'_> {
             tr!(self.lang, "voted for {candidate}", "投给了 {candidate}"),
             tr!(self.lang, "vote: {candidate}", "投 {candidate}"),
         ];
-        Phrase::of(forms, Ink::Good)
+        Phrase::of(forms, Ink::Strong)
     }
 
     /// The shortest way to say how many others a node or a sentinel knows.

@@ -7,6 +7,9 @@ use crate::trace::HostId;
 use crate::world::probe::lanes::{FailoverPhases, Lanes};
 use crate::world::probe::view::Role;
 
+/// The number of colours that the terminal and the page have for shards.
+pub(crate) const SHARD_COLOURS: usize = 6;
+
 /// A master with its replicas, and with the masters that it has replaced.
 #[derive(Clone, Debug)]
 pub(super) struct StageShard {
@@ -122,6 +125,25 @@ impl Scene<'_> {
 
     /// Returns the colour of a node's shard.
     pub(super) fn colour(&self, node: usize) -> Ink {
-        self.shard_index(node).map_or(Ink::Text, Ink::Node)
+        let colours = self.derived.colours.get_or_init(|| self.choose_colours());
+        self.shard_index(node).map_or(Ink::Text, |shard| Ink::Node(colours[shard]))
+    }
+
+    /// Gives each shard the colour of its index, or the next that its neighbours on the map lack.
+    fn choose_colours(&self) -> Vec<usize> {
+        if self.is_one_group() {
+            return vec![0; self.shards().len()];
+        }
+        let owners = self.view.slots.iter().filter_map(|run| self.shard_index(run.owner?));
+        let owners = Vec::from_iter(owners);
+        let mut colours = Vec::new();
+        for shard in 0..self.shards().len() {
+            let neighbours = owners.windows(2).filter(|pair| pair.contains(&shard)).flatten();
+            let taken = Vec::from_iter(neighbours.filter_map(|&other| colours.get(other).copied()));
+            let mut all = (shard..shard + SHARD_COLOURS).map(|colour| colour % SHARD_COLOURS);
+            colours
+                .push(all.find(|colour| !taken.contains(colour)).unwrap_or(shard % SHARD_COLOURS));
+        }
+        colours
     }
 }

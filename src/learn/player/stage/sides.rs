@@ -1,7 +1,9 @@
 //! Groups all hosts into the sides of a partition.
 
-use super::{Scene, commands::COMMAND_SHOWN};
-use crate::base::Id;
+use super::{Cue, Phrase, Scene, Wall, commands::COMMAND_SHOWN};
+use crate::base::{Id, tr};
+use crate::learn::player::panels::Ink;
+use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::HostId;
 
 /// The groups of hosts that can reach each other.
@@ -45,6 +47,17 @@ impl Scene<'_> {
 
     pub(super) fn is_partitioned(&self) -> bool {
         !self.cut_off_sides().is_empty()
+    }
+
+    pub(super) fn wall(&self, cue: &Cue) -> Option<Wall> {
+        let mut clients = self.cut_off_sides().first()?.clone();
+        clients.retain(|host| self.client_hosts().contains(host));
+        let short = tr!(self.lang, "cut off", "被隔离");
+        let names = self.names(&clients);
+        let long = (!clients.is_empty())
+            .then(|| tr!(self.lang, "{short}, with {names}", "与 {names} 一起{short}"));
+        let label = Phrase::of(Vec::from_iter(long.into_iter().chain([short])), Ink::Bad);
+        Some(Wall { sides: self.cut_off_sides().to_vec(), label, lit: cue.has(&Pointer::Wall) })
     }
 
     fn find_sides(&self) -> PartitionSides {

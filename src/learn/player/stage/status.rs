@@ -22,7 +22,7 @@ enum Status {
 }
 
 impl Scene<'_> {
-    pub(super) fn status(&self) -> Vec<Span> {
+    pub fn status(&self) -> Vec<Span> {
         let mut spans = vec![self.describe_status(self.find_status())];
         let lost = self.accounts.at(self.now()).map_or(0, |ledger| ledger.lost);
         if lost > 0 {

@@ -1,7 +1,8 @@
 //! Chooses what a moment is about. A lesson names it with its pointers. Otherwise it is the latest
-//! command, or follows from the situation. The timeline is the only other figure.
+//! command, or follows from the situation. The only other figure is the timeline or the lens.
 
-use super::{AtRisk, Cue, Figure, FigureRow, Scene, ShownExchange, Situation};
+use super::timeline::is_about_failover;
+use super::{AtRisk, Cue, Figure, FigureRow, Scene, ShownExchange, Situation, StageFrame};
 use crate::scenario::lesson::pointer::Pointer;
 
 /// The subject and one other figure.
@@ -12,8 +13,6 @@ pub(super) struct Subject {
     pub transcript: Vec<ShownExchange>,
     /// The node whose links and heartbeats are shown.
     pub links_of: Option<usize>,
-    /// Whether the timeline has the writes that have gone wrong, although nothing points at them.
-    pub has_troubled_writes: bool,
 }
 
 impl Scene<'_> {
@@ -38,17 +37,28 @@ impl Scene<'_> {
         } else if is_open && !cue.is_lesson && self.is_write_latest() {
             figures.extend(self.write_figure());
         }
-        let is_bare = is_open && figures.is_empty() && transcript.is_empty();
-        let is_idle = is_bare
-            && !cue.is_lesson
-            && matches!(self.situation(), Situation::Healthy | Situation::Weakened);
-        let shows_links = is_idle || cue.packet.is_some() || cue.eyes.is_some();
+        let shows_links = cue.packet.is_some() || cue.eyes.is_some();
         let links_of = match cue.heartbeat() {
             Some(name) => self.host_named(name),
             None if shows_links => self.watcher(cue),
             None => None,
         };
-        Subject { figures, transcript, links_of, has_troubled_writes: is_bare && !cue.is_lesson }
+        Subject { figures, transcript, links_of }
+    }
+
+    /// Adds the timeline or the lens, unless the text of a lesson is about two other figures.
+    pub(super) fn add_main_figure(&self, stage: &mut StageFrame, cue: &Cue) {
+        let is_about_time = cue.has(&Pointer::Writes) || cue.pointers.iter().any(is_about_failover);
+        let others = stage.figures.len() + usize::from(!stage.transcript.is_empty());
+        if !is_about_time && cue.is_lesson && others >= MAX_FIGURES {
+            return;
+        }
+        if !is_about_time && (cue.is_lesson || !self.has_open_failover()) {
+            stage.lens = self.lens(&stage.maps);
+        }
+        if stage.lens.is_none() {
+            stage.timeline = self.time_figure(cue);
+        }
     }
 
     fn named_figures(&self, cue: &Cue) -> Vec<Figure> {
@@ -63,8 +73,9 @@ impl Scene<'_> {
                 _ => self.rows_for(pointer, cue).map(Figure::new),
             });
         }
-        if cue.has(&Pointer::Quorum) || cue.has(&Pointer::Majority) {
-            figures.extend(self.meters(cue));
+        // The timeline of a failover has these counts in its title.
+        if (cue.has(&Pointer::Quorum) || cue.has(&Pointer::Majority)) && self.story().is_none() {
+            figures.push(self.tally_figure(cue));
         }
         figures.extend(cue.figures.iter().cloned());
         for figure in &mut figures {
@@ -74,22 +85,13 @@ impl Scene<'_> {
     }
 
     fn figure_of_situation(&self, cue: &Cue, at_risk: &AtRisk) -> Option<Figure> {
-        let is_counting = matches!(
-            self.situation(),
-            Situation::Suspected(_)
-                | Situation::Failed(_)
-                | Situation::Voting { .. }
-                | Situation::Promoting { .. }
-                | Situation::Won { .. }
-                | Situation::NoMajority(_)
-        );
-        if is_counting && let Some(meters) = self.meters(cue) {
-            return Some(meters);
+        if self.has_open_failover() {
+            return None;
         }
-        let beliefs = self.beliefs_figure(cue);
-        if beliefs.is_none() && !self.is_down() && self.is_write_lost() {
+        if self.is_write_lost() && (self.is_partitioned() || !self.is_down()) {
             return self.write_figure();
         }
+        let beliefs = self.beliefs_figure(cue);
         if beliefs.is_some() || self.situation() != Situation::Weakened {
             return beliefs;
         }

@@ -173,7 +173,7 @@ impl<'a> ColumnPlaces<'a> {
 
     /// Distributes the shards over at most `most` rows. Those that are not served come first.
     fn distribute(&self, most: usize) -> Vec<Shards<'a>> {
-        let shards = self.stage.shards_in_order().into_iter();
+        let shards = self.stage.shards.iter().map(Vec::as_slice);
         if shards.len() <= most {
             return shards.map(|shard| vec![shard]).collect();
         }
@@ -268,13 +268,6 @@ fn label(shards: &[&[Actor]], lang: Lang) -> Phrase {
 }
 
 impl StageFrame {
-    /// Returns the shards in the order of the scenario, however a wall has seated them.
-    pub fn shards_in_order(&self) -> Vec<&[Actor]> {
-        let mut shards = Vec::from_iter(self.shards.iter().map(Vec::as_slice));
-        shards.sort_by_key(|shard| shard.iter().map(|node| node.host).min());
-        shards
-    }
-
     /// Returns the table with at most `most_rows` rows. The selected node leads its group.
     pub fn table(&self, most_rows: usize, selected: Option<usize>, lang: Lang) -> StageTable {
         let places = ColumnPlaces::of(self);

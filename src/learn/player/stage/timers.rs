@@ -1,7 +1,7 @@
 //! The timers with which nodes and sentinels watch their peers.
 
 use super::{
-    Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Phrase, Scene, Segment, Span, Texture, format_clock,
+    Cue, FULL_LENGTH, Figure, FigureRow, Phrase, Scene, Segment, Span, Texture, format_clock,
 };
 use crate::base::{Dur, Id, tr};
 use crate::learn::player::panels::Ink;
@@ -83,7 +83,7 @@ impl Scene<'_> {
         let bar = Segment { length: fill(passed, timeout), texture: Texture::Solid, ink };
         let [node, peer] = [node, peer].map(|host| self.name(host));
         let label = tr!(self.lang, "{node}'s timer for {peer}", "{node} 对 {peer} 的计时");
-        FigureRow { label, gauge: Some(Gauge::Bar(vec![bar])), text }
+        FigureRow { label, gauge: Some(vec![bar]), text }
     }
 
     /// Says for whom a cluster node has waited longest, and how full that timer is.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
 use crate::base::Dur;
+use crate::learn::player::landmarks::is_failure;
 use crate::learn::player::panels::Ink;
 use crate::learn::player::pending::changes_cluster;
 use crate::learn::player::text::padded;
@@ -11,14 +12,15 @@ use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges
 use crate::scenario::console::steps;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::support::report::wrap::width;
+use crate::trace::{Event, Fact};
 
 /// The largest number of commands on the stage, and of lines from each reply.
 const MAX_EXCHANGES: usize = 12;
 const MAX_LINES: usize = 300;
 /// How long the reply to a step of the scenario is news.
 const FRESH_FOR: Dur = Dur::secs(2);
-/// How long a short reply to the user keeps the stage from an ongoing trouble.
-const SHORT_REPLY_SHOWN: Dur = Dur::secs(8);
+/// How long it takes to read a short reply, or the end of a report that the picture shows, too.
+const REPLY_SHOWN: Dur = Dur::secs(8);
 /// Commands that are closer together are shown together.
 const TOGETHER_WITHIN: Dur = Dur::secs(1);
 /// `redis-cli --cluster` begins the line of an error with this.
@@ -70,15 +72,36 @@ impl Scene<'_> {
         let is_pointed_at = cue.pointers.iter().any(|it| matches!(it, Pointer::Reply(_)));
         let is_fresh = latest.status == CommandStatus::Pending || latest.at >= self.ago(FRESH_FOR);
         let is_news = !has_figure && (is_fresh || cue.has_history);
-        let is_read = latest.reply.len() == 1 && latest.at < self.ago(SHORT_REPLY_SHOWN);
         let is_awaited =
-            latest.by_user && (!is_read || cue.is_lesson || self.situation().is_calm());
+            latest.by_user && (cue.is_lesson || cue.has_history || !self.is_old(latest));
         if !is_pointed_at && !is_awaited && !is_news {
             return Vec::new();
         }
         let latest = latest.at;
         all.retain(|it| is_telling(it) && (cue.has_history || it.at + TOGETHER_WITHIN > latest));
         all
+    }
+
+    /// Whether a reply has been read, and the stage has something newer to show.
+    fn is_old(&self, exchange: &CommandExchange) -> bool {
+        if exchange.status == CommandStatus::Pending {
+            return false;
+        }
+        let since = self.events_since(exchange.at);
+        let mut later = since.iter().filter(|event| event.at > exchange.at + TOGETHER_WITHIN);
+        let is_read = exchange.at < self.ago(REPLY_SHOWN);
+        let is_on_stage = changes_cluster(exchange.command.split(' '));
+        let is_short = exchange.reply.len() == 1;
+        later.any(|event| is_failure(&event.fact))
+            || is_read && is_short && !self.situation().is_calm()
+            || is_on_stage
+                && exchange.status == CommandStatus::Done
+                && self.has_tool_ended_long_ago(since)
+    }
+
+    fn has_tool_ended_long_ago(&self, events: &[Event]) -> bool {
+        let end = events.iter().rfind(|event| matches!(event.fact, Fact::ToolEnded { .. }));
+        end.is_none_or(|end| end.at < self.ago(REPLY_SHOWN))
     }
 }
 
@@ -119,7 +142,8 @@ fn reply_lines(exchange: &CommandExchange) -> Vec<ReplyLine> {
     let reply = fields.as_ref().unwrap_or(&exchange.reply);
     let first = reply.len().saturating_sub(MAX_LINES);
     let mut lines = Vec::new();
-    for text in &reply[first..] {
+    // The progress of redis-cli is a row of these signs, one for each slot.
+    for text in reply[first..].iter().filter(|text| !text.starts_with("####")) {
         let is_error = is_bare_error || text.starts_with(REDIS_CLI_ERROR);
         lines.push(line(text, if is_error { Ink::Warn } else { Ink::Text }));
     }

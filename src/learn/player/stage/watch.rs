@@ -1,4 +1,4 @@
-//! The messages of sentinels: hellos, votes, orders to replicas, and the questions of clients.
+//! The messages of sentinels: hellos, orders to replicas, and the questions of clients.
 
 use super::arrows::{NEWS_SHOWN, message};
 use super::sentinels::main_group;
@@ -12,18 +12,13 @@ use crate::trace::sentinel::Kind;
 use crate::world::probe::sentinels::SentinelView;
 
 impl Scene<'_> {
-    /// Returns the votes, or else the orders and questions that follow them, or else the hellos
-    /// that bring news.
+    /// Returns the orders and questions that follow an election, or else the hellos that bring news.
     pub(super) fn sentinel_messages(&self, cue: &Cue) -> Vec<Arrow> {
         let mut views = self.world.sentinel_views();
         views.retain(|view| self.is_responsive(view.host.index()));
         let orders = self.orders();
         if !orders.is_empty() {
             return orders.into_iter().chain(self.questions_of_clients()).collect();
-        }
-        let votes = self.sentinel_votes(&views);
-        if !votes.is_empty() {
-            return votes;
         }
         if cue.has(&Pointer::Hello) {
             return views.iter().filter_map(|view| self.regular_hello(view)).collect();
@@ -68,24 +63,6 @@ impl Scene<'_> {
             });
             let label = tr!(self.lang, "master?", "谁是主节点？");
             arrows.extend(question.map(|it| message(client, it.to.index(), label, Ink::Accent)));
-        }
-        arrows
-    }
-
-    /// Returns an arrow from each sentinel to the one it has voted for, while that one is at work.
-    fn sentinel_votes(&self, views: &[SentinelView]) -> Vec<Arrow> {
-        let mut arrows = Vec::new();
-        for voter in views {
-            let Some(leader) = main_group(voter).and_then(|group| group.leader.as_ref()) else {
-                continue;
-            };
-            let Some(leader) = views.iter().find(|view| view.name == *leader) else { continue };
-            if leader.host != voter.host
-                && main_group(leader).is_some_and(|group| group.in_failover)
-            {
-                let label = tr!(self.lang, "vote", "投票");
-                arrows.push(message(voter.host.index(), leader.host.index(), label, Ink::Good));
-            }
         }
         arrows
     }

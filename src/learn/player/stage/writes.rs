@@ -1,8 +1,9 @@
 //! The clients' writes: where they go, and what has become of each.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-use super::{AtRisk, Scene, Texture};
+use super::{AtRisk, Scene};
 use crate::base::{Dur, Id, NodeTime, SimTime};
 use crate::check::ledger::WriteSet;
 use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
@@ -28,7 +29,16 @@ pub(super) struct EndedWrite {
 /// A write, with what has become of it.
 pub(super) struct GradedWrite {
     pub write: EndedWrite,
-    pub texture: Texture,
+    pub grade: WriteGrade,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum WriteGrade {
+    Safe,
+    /// It is acknowledged, but no replica has it.
+    AtRisk,
+    Failed,
+    Lost,
 }
 
 /// Identifies a client's write in a [`WriteSet`].
@@ -56,10 +66,14 @@ impl EndedWrite {
 }
 
 impl Scene<'_> {
-    /// Returns the writes of all clients that have ended since `from`.
+    /// Returns the writes of all clients that have ended since `from`, in that order.
     pub(super) fn writes_since(&self, from: SimTime) -> Vec<EndedWrite> {
+        self.writes_between(from, self.now())
+    }
+
+    fn writes_between(&self, from: SimTime, to: SimTime) -> Vec<EndedWrite> {
         let mut writes = Vec::new();
-        for event in self.events_since(from) {
+        for event in self.events_since(from).iter().take_while(|event| event.at <= to) {
             let (slot, acked) = match event.fact {
                 Fact::WriteAcked { key, version, slot, .. } => {
                     (slot, Some(AckedWrite { key, number: version }))
@@ -77,6 +91,8 @@ impl Scene<'_> {
         for client in self.client_hosts() {
             self.add_untraced_writes(client, from, &mut writes);
         }
+        writes.retain(|write| write.at <= to);
+        writes.sort_by_key(|write| write.at);
         writes
     }
 
@@ -154,19 +170,21 @@ impl Scene<'_> {
         program.writes.iter().rev().take_while(|write| write.done.is_none()).count()
     }
 
-    /// Returns the writes since `from`.
-    pub(super) fn graded_writes(&self, from: SimTime, at_risk: &AtRisk) -> Vec<GradedWrite> {
+    /// Returns the writes of this time, with both its ends.
+    pub(super) fn graded_writes(&self, time: Range<SimTime>, at_risk: &AtRisk) -> Vec<GradedWrite> {
         let lost = self.accounts.lost_at(self.now());
         let mut graded = Vec::new();
-        for write in self.writes_since(from.max(self.formed_at())) {
+        for write in self.writes_between(time.start.max(self.formed_at()), time.end) {
             let client = HostId::new(write.client);
-            let texture = match write.acked {
-                None => Texture::Failed,
-                Some(acked) if lost.is_some_and(|lost| acked.is_in(lost, client)) => Texture::Lost,
-                Some(acked) if at_risk.contains(client, acked) => Texture::Hatched,
-                Some(_) => Texture::Solid,
+            let grade = match write.acked {
+                None => WriteGrade::Failed,
+                Some(acked) if lost.is_some_and(|lost| acked.is_in(lost, client)) => {
+                    WriteGrade::Lost
+                }
+                Some(acked) if at_risk.contains(client, acked) => WriteGrade::AtRisk,
+                Some(_) => WriteGrade::Safe,
             };
-            graded.push(GradedWrite { write, texture });
+            graded.push(GradedWrite { write, grade });
         }
         graded
     }

@@ -157,7 +157,6 @@ impl Model {
         self.playback.goal = SeekGoal::Nothing;
         self.events.cursor = None;
         self.stop_rehearsing();
-        self.stop_reading();
         self.coach.close_review();
         let now = self.now();
         if branches::needs_new_branch(&self.timeline, now, &actions) {

@@ -87,7 +87,8 @@ impl Model {
         }
     }
 
-    /// Keeps the advice in step with the run, and asks for it if an outage is overdue.
+    /// Keeps the advice in step with the run, and asks for it if an outage is overdue. The timeline
+    /// of a failover says itself what is missing, so it is not covered unasked.
     pub(super) fn update_advice(&mut self) {
         let now = self.now();
         self.advice.job.take_if(|job| now < job.at);
@@ -100,6 +101,7 @@ impl Model {
         self.advice.offered = due;
         if is_new
             && !self.has_advice()
+            && !self.scene().has_open_failover()
             && let Ok(question) = AdviceQuestion::new(&self.timeline, self.lesson.is_some())
             && adviser::is_outage(self.timeline.world())
         {

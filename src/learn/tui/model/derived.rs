@@ -65,7 +65,8 @@ impl Model {
         let lacks_packets = self.panel == Panel::Packets && !self.has_packets();
         let is_counting = self.branch_to_count().is_some();
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
-        let lacks_caption = self.wants_snapshot() || self.wants_protection();
+        let lacks_caption =
+            self.wants_snapshot() || self.wants_protection() || self.wants_foresight();
         behind || lacks_packets || is_counting || lacks_caption || has_reruns
     }
 
@@ -97,7 +98,9 @@ impl Model {
 
     pub(super) fn work_in_background(&mut self, events: u64) {
         let now = self.now();
-        if self.compared().is_some()
+        if self.wants_foresight() {
+            self.look_ahead(events);
+        } else if self.compared().is_some()
             && let Some(timeline) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
             && timeline.now() != now
         {

@@ -9,6 +9,10 @@ use crate::scenario::console;
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
+        if keys::Key::of(key) == keys::OTHER_FAILOVER {
+            self.choose_other_failover();
+            return;
+        }
         if self.coach_key(key) {
             return;
         }

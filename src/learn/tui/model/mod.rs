@@ -22,7 +22,6 @@ mod picture;
 mod playback;
 mod prompt;
 mod queries;
-mod reading;
 mod saving;
 mod search;
 mod selection;

@@ -2,12 +2,16 @@
 
 use ratatui::layout::Position;
 
-use super::{Model, REAL_TIME, is_landmark, time::Towards};
+use super::{
+    Model, REAL_TIME, is_landmark,
+    time::{SeekGoal, Towards},
+};
 use crate::base::{Dur, Id, SimTime};
 use crate::learn::player::path;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{
-    self, Cue, PacketChoice, ReplyLine, RunMoment, Scene, ShownExchange, StageFrame,
+    self, Cue, FigureRoom, Pace, PacketChoice, ReplyLine, RunMoment, Scene, ShownExchange,
+    StageFrame,
 };
 use crate::learn::tui::{panel::Panel, theme::Ink};
 use crate::trace::HostId;
@@ -15,8 +19,6 @@ use crate::world::{plan::Action, probe::view::Observer};
 
 /// The speed while nothing happens.
 const IDLE_SPEED: Speed = Speed::times(5);
-/// The speed through the rest of a phase that the user skips.
-const SKIP_SPEED: Speed = Speed::times(10);
 /// The run is not idle this long before a step, and this long after an important event.
 const BUSY_BEFORE_STEP: Dur = Dur::ms(1500);
 const BUSY_AFTER_LANDMARK: Dur = Dur::secs(3);
@@ -31,6 +33,12 @@ pub(super) struct StagePicture {
     is_stuck: bool,
     /// The playback speed that suits the situation.
     speed: Speed,
+    /// Where that speed comes from during a failover.
+    pace: Option<Pace>,
+    /// See [`Scene::foresight`].
+    foresight: Option<SimTime>,
+    /// The failover that the user has chosen, and how many there were to choose from.
+    choice: Option<(usize, usize)>,
     /// The client whose beliefs the stage shows. For a node, that is [`Model::observer`].
     client: Option<usize>,
     /// The packet that the user reads, until the next key or click.
@@ -46,6 +54,9 @@ impl Model {
             lesson: None,
             is_stuck: false,
             speed,
+            pace: None,
+            foresight: None,
+            choice: None,
             client: None,
             packet: None,
         });
@@ -130,7 +141,7 @@ impl Model {
     /// Pauses and opens the next or the previous one of the packets on the stage.
     pub(super) fn pick_neighbouring_packet(&mut self, towards: Towards) {
         self.playing = false;
-        let mut packets = self.stage(&self.scene()).packets;
+        let mut packets = self.scene().heartbeats(&self.stage_cue(FigureRoom::default()));
         if towards == Towards::Previous {
             packets.reverse();
         }
@@ -148,29 +159,47 @@ impl Model {
     }
 
     pub(crate) fn scene(&self) -> Scene<'_> {
-        Scene::new(RunMoment {
+        let mut scene = Scene::new(RunMoment {
             timeline: &self.timeline,
             lanes: &self.lanes,
             accounts: &self.accounts,
             lang: self.lang,
-            message_time: if self.playing {
-                stage::visible_time(self.current_speed())
-            } else {
-                Dur::ZERO
-            },
-        })
+        });
+        if self.playing {
+            scene.play_at(self.current_speed());
+        }
+        scene
     }
 
-    /// Returns the stage, with the output of the console's own commands in its transcript.
-    pub(crate) fn stage(&self, scene: &Scene<'_>) -> StageFrame {
-        let mut stage = scene.stage(&Cue {
+    /// Returns what the lesson and the user ask of the stage.
+    pub(crate) fn stage_cue(&self, room: FigureRoom) -> Cue {
+        let picture = self.picture.as_ref();
+        Cue {
             eyes: self.eyes(),
             is_lesson: self.lesson.is_some(),
             selected: self.node,
             has_history: self.cue.has_history || self.scroll > 0,
-            packet: self.picture.as_ref().and_then(|picture| picture.packet),
+            packet: picture.and_then(|picture| picture.packet),
+            failover: picture.and_then(|picture| picture.choice).map(|(index, _)| index),
+            room,
             ..self.cue.clone()
-        });
+        }
+    }
+
+    /// Shows the failover before the one on the stage, or else the last.
+    pub(crate) fn choose_other_failover(&mut self) {
+        let figure = self.scene().time_figure(&self.stage_cue(FigureRoom::default()));
+        let count = self.scene().failover_count();
+        let shown = figure.and_then(|figure| figure.choice).map_or(0, |(index, _)| index);
+        if let Some(picture) = &mut self.picture {
+            picture.choice = (count > 0).then(|| ((shown + count - 1) % count, count));
+        }
+    }
+
+    /// Returns the stage, with the output of the console's own commands in its transcript.
+    pub(crate) fn stage(&self, scene: &Scene<'_>, room: FigureRoom) -> StageFrame {
+        let mut stage = scene.stage(&self.stage_cue(room));
+        self.connection.hide_cleared(&self.timeline, &mut stage);
         self.coach.hide_unneeded_zones(&mut stage);
         if self.is_still && self.playing {
             stage.hold_still();
@@ -242,31 +271,65 @@ impl Model {
         let lesson = scene.lesson();
         let is_stuck = scene.is_stuck();
         let has_caption = self.shows_stage() && !self.muted && self.eyes().is_none();
-        let is_paced = has_caption && self.speed == REAL_TIME && self.playback.awaited.is_none();
-        let caption = if is_paced { scene.phase_caption() } else { None };
-        let ordinary = if self.is_quiet() { IDLE_SPEED } else { Speed::REAL_TIME };
+        let foresight = scene.foresight();
         // The speed would give away what a blind stage hides.
-        let mut speed =
-            if self.cue.is_blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };
-        if let Some(factor) = self.playback.lesson_speed
-            && !speed.is_slow_motion()
-        {
-            speed = Speed::times(factor);
+        let pace = if self.cue.is_blind { None } else { scene.pace(has_caption) };
+        let speed = match (pace, self.playback.lesson_speed) {
+            (Some(pace), None) => pace.speed,
+            (Some(pace), Some(_)) if pace.speed.is_slow_motion() => pace.speed,
+            (_, Some(factor)) => Speed::times(factor),
+            _ if self.is_quiet() && !self.cue.is_blind => IDLE_SPEED,
+            _ => Speed::REAL_TIME,
+        };
+        let choice = self.picture.as_ref().and_then(|picture| picture.choice);
+        let choice = choice.filter(|&(_, count)| count == scene.failover_count());
+        if let Some(picture) = &mut self.picture {
+            *picture =
+                StagePicture { lesson, is_stuck, speed, pace, foresight, choice, ..*picture };
         }
-        if self.read_on(caption)
-            && let Some(picture) = &mut self.picture
-        {
-            picture.lesson = lesson;
-            picture.is_stuck = is_stuck;
-            picture.speed = speed;
+    }
+
+    /// Finds out how far the run must be simulated for the picture of this moment.
+    pub(super) fn note_foresight(&mut self) {
+        let is_due = self.has_stage() && self.nodes() <= stage::MAX_NODES && !self.is_waiting();
+        let foresight = if is_due { self.scene().foresight() } else { None };
+        if let Some(picture) = &mut self.picture {
+            picture.foresight = foresight;
         }
+    }
+
+    pub(super) fn wants_foresight(&self) -> bool {
+        self.playback.awaited.is_none()
+            && self.picture.as_ref().is_some_and(|picture| picture.foresight.is_some())
+    }
+
+    pub(super) fn look_ahead(&mut self, events: u64) {
+        let Some(until) = self.picture.as_ref().and_then(|it| it.foresight) else { return };
+        stage::look_ahead(&mut self.timeline, until, events);
+        self.read_trace();
+        self.note_foresight();
     }
 
     /// Returns the speed that suits the situation, unless the user has chosen one.
     pub(super) fn automatic_speed(&self) -> Option<Speed> {
-        let picture = self.picture.as_ref()?;
-        let speed = if self.playback.reading.is_skipping { SKIP_SPEED } else { picture.speed };
-        (self.speed == REAL_TIME).then_some(speed)
+        Some(self.picture.as_ref()?.speed).filter(|_| self.speed == REAL_TIME)
+    }
+
+    /// Returns the pace of the failover that sets the speed, if one does.
+    pub(crate) fn pace(&self) -> Option<Pace> {
+        let is_paced = self.speed == REAL_TIME && self.playback.awaited.is_none();
+        self.picture.as_ref()?.pace.filter(|pace| is_paced && pace.until > self.now())
+    }
+
+    /// Whether the run plays through a phase that Enter would skip.
+    pub(crate) fn is_in_phase(&self) -> bool {
+        self.playing && self.shows_stage() && self.pace().is_some()
+    }
+
+    pub(super) fn skip_phase(&mut self) {
+        if let Some(pace) = self.pace() {
+            self.playback.goal = SeekGoal::At(pace.next_phase);
+        }
     }
 
     /// Returns the time of the scenario's next step whose action satisfies `is`.

@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::KeyEvent;
 
-use super::reading::Reading;
 use super::{Model, time::SeekGoal, wait::AwaitedCommand};
 use crate::base::{Dur, SimTime};
 use crate::learn::player::speed::Speed;
@@ -12,7 +11,6 @@ use crate::learn::player::speed::Speed;
 #[derive(Default)]
 pub(super) struct Playback {
     pub(super) goal: SeekGoal,
-    pub(super) reading: Reading,
     /// The command whose result the user is waiting for.
     pub(super) awaited: Option<AwaitedCommand>,
     /// When the hanging command was sent that the user has given up with Ctrl-C.
@@ -34,7 +32,7 @@ pub(super) struct Playback {
 impl Playback {
     /// Converts wall-clock time to simulated time at this speed. Rounding errors do not accumulate.
     pub(super) fn simulated(&mut self, passed: Dur, speed: Speed) -> Dur {
-        let us = passed.0 * speed.simulated + self.remainder;
+        let us = passed.0 * speed.simulated + self.remainder % speed.real;
         self.remainder = us % speed.real;
         Dur(us / speed.real)
     }

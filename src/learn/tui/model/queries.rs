@@ -67,6 +67,7 @@ impl Model {
     }
 
     pub fn speed_text(&self) -> String {
-        text::speed(self.current_speed().into())
+        let speed = self.current_speed();
+        text::speed(if self.pace().is_some() { speed.rounded() } else { speed }.into())
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
 use crate::base::{Dur, Error, Id, SimTime, text};
-use crate::learn::player::stage::{look_ahead, rewind_to_short_phase};
+use crate::learn::player::stage::rewind_to_command;
 use crate::learn::player::text::parse_time;
 use crate::learn::tui::words::localized;
 use crate::scenario::console;
@@ -54,11 +54,13 @@ impl Model {
         }
         self.count_waiting(passed);
         self.narration.shown_for += passed;
-        if self.playback.reading.holds_clock(passed) {
+        if self.wants_foresight() {
             return;
         }
-        self.playback.reading.played_from = Some(self.now());
-        let to = self.now() + self.playback.simulated(passed, self.current_speed());
+        let mut to = self.now() + self.playback.simulated(passed, self.current_speed());
+        if let Some(pace) = self.pace() {
+            to = to.min(pace.until);
+        }
         let goal = match self.next_stop() {
             Some(stop) => to.min(stop.max(self.now())),
             None => to,
@@ -155,6 +157,7 @@ impl Model {
         if self.timeline.record().len() > known || !self.derived.knows_roles() {
             self.read_trace();
         }
+        self.note_foresight();
     }
 
     fn run_towards(&mut self, t: SimTime, events: u64) {
@@ -163,11 +166,10 @@ impl Model {
             self.playback.goal = SeekGoal::Nothing;
         }
         let is_automatic = self.playing && self.automatic_speed().is_some();
-        if is_automatic && !self.cue.is_blind && rewind_to_short_phase(&mut self.timeline, before) {
+        if is_automatic && !self.cue.is_blind && rewind_to_command(&mut self.timeline, before) {
             self.playback.goal = SeekGoal::Nothing;
         }
         if self.playback.goal == SeekGoal::Nothing && self.has_stage() {
-            look_ahead(&mut self.timeline);
             self.pause_at_end();
         }
     }
@@ -202,7 +204,6 @@ impl Model {
     /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual
     /// simulation.
     pub fn seek(&mut self, t: SimTime) {
-        self.stop_reading();
         self.playing = false;
         self.playback.is_suspended = false;
         self.playback.awaited = None;

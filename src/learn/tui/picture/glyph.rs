@@ -1,6 +1,8 @@
-//! Blocks, Braille and box-drawing characters as shapes, because fonts leave gaps between them.
+//! Blocks and box-drawing characters as shapes, because fonts leave gaps between them.
 
 use super::{BACKGROUND, CELL_HEIGHT, CELL_WIDTH, CellStyle};
+
+const HATCHING: &str = "╱";
 
 /// A line from the middle of a cell to one of its edges.
 #[derive(Clone, Copy)]
@@ -31,16 +33,15 @@ impl CellRun {
 }
 
 pub(super) fn is_shape(symbol: &str) -> bool {
-    symbol.len() > 1
-        && (block(symbol).is_some() || arms(symbol).is_some() || braille(symbol).is_some())
+    symbol.len() > 1 && (block(symbol).is_some() || arms(symbol).is_some() || symbol == HATCHING)
 }
 
 /// Returns the element for a run of equal characters, unless they are text.
 pub(super) fn shape(symbol: &str, run: CellRun, style: &CellStyle) -> Option<String> {
     if let Some(arms) = arms(symbol) {
         Some(line_element(symbol, arms, run, style))
-    } else if let Some(bits) = braille(symbol) {
-        Some(dots_element(bits, run, style))
+    } else if symbol == HATCHING {
+        Some(hatching_element(run, style))
     } else {
         Some(block_element(symbol, block(symbol)?, run, style))
     }
@@ -59,9 +60,10 @@ fn line_element(symbol: &str, arms: &[Arm], run: CellRun, style: &CellStyle) -> 
     format!("<path d=\"{path}\" stroke=\"{color}\" fill=\"none\"{stroke}{opacity}/>\n")
 }
 
-fn dots_element(bits: u8, run: CellRun, style: &CellStyle) -> String {
-    let path: String = run.lefts().map(|x| dots_path(bits, x, run.y)).collect();
-    format!("<path d=\"{path}\" fill=\"{}\"{}/>\n", style.fg, style.opacity())
+fn hatching_element(run: CellRun, style: &CellStyle) -> String {
+    let stroke = format!("l{CELL_WIDTH} -{CELL_HEIGHT}m0 {CELL_HEIGHT}");
+    let path = format!("M{} {}{}", run.x, run.y + CELL_HEIGHT, stroke.repeat(run.count as usize));
+    format!("<path d=\"{path}\" stroke=\"{}\"{}/>\n", style.fg, style.opacity())
 }
 
 fn block_element(symbol: &str, block: Block, run: CellRun, style: &CellStyle) -> String {
@@ -88,36 +90,16 @@ fn block_element(symbol: &str, block: Block, run: CellRun, style: &CellStyle) ->
     element + "\n"
 }
 
-/// Returns the dots of a Braille pattern, a bit for each.
-fn braille(symbol: &str) -> Option<u8> {
-    const EMPTY_PATTERN: u32 = 0x2800;
-    let code = u32::from(symbol.chars().next()?);
-    u8::try_from(code.checked_sub(EMPTY_PATTERN)?).ok()
-}
-
-fn dots_path(bits: u8, x: u32, y: u32) -> String {
-    /// The column and the row of the dot for each bit.
-    const DOTS: [(u32, u32); 8] = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)];
-    let mut path = String::new();
-    for (bit, (column, row)) in DOTS.into_iter().enumerate() {
-        if bits & (1 << bit) != 0 {
-            let left = x + 1 + column * CELL_WIDTH / 2;
-            path += &format!("M{left} {}h2v2h-2z", y + 1 + row * CELL_HEIGHT / 4);
-        }
-    }
-    path
-}
-
 /// Returns the arms of a box-drawing character, clockwise from the top.
 fn arms(symbol: &str) -> Option<&'static [Arm]> {
     use Arm::{Down, Left, Right, Up};
     Some(match symbol.chars().next()? {
-        '─' | '━' | '═' | '╌' | '┄' => &[Right, Left],
-        '│' | '┃' | '║' | '╎' => &[Up, Down],
-        '└' | '╰' | '┗' | '╚' => &[Up, Right],
-        '┌' | '╭' | '┏' | '╔' => &[Right, Down],
-        '┘' | '╯' | '┛' | '╝' => &[Up, Left],
-        '┐' | '╮' | '┓' | '╗' => &[Down, Left],
+        '─' | '━' | '╌' | '┄' => &[Right, Left],
+        '│' | '┃' | '╎' => &[Up, Down],
+        '└' | '╰' | '┗' => &[Up, Right],
+        '┌' | '╭' | '┏' => &[Right, Down],
+        '┘' | '╯' | '┛' => &[Up, Left],
+        '┐' | '╮' | '┓' => &[Down, Left],
         '├' | '┣' => &[Up, Right, Down],
         '┴' | '┻' => &[Up, Right, Left],
         '┤' | '┫' => &[Up, Down, Left],
@@ -130,7 +112,6 @@ fn arms(symbol: &str) -> Option<&'static [Arm]> {
 fn stroke_attributes(symbol: &str) -> &'static str {
     match symbol.chars().next() {
         Some(heavy) if "━┃┗┏┛┓┣┻┫┳╋".contains(heavy) => " stroke-width=\"3\"",
-        Some(double) if "═║╚╔╝╗".contains(double) => " stroke-width=\"2.4\"",
         Some('╌' | '╎') => " stroke-dasharray=\"3 1.5\"",
         Some('┄') => " stroke-dasharray=\"1.5 3\"",
         _ => "",
@@ -171,6 +152,8 @@ fn block(symbol: &str) -> Option<Block> {
     Some(match symbol {
         "█" | "▓" | "░" => Block::standing(CELL_HEIGHT),
         "▌" => Block { wide: CELL_WIDTH / 2, ..Block::standing(CELL_HEIGHT) },
+        "▐" => Block { dx: CELL_WIDTH - CELL_WIDTH / 2, ..block("▌")? },
+        "▎" => Block { wide: CELL_WIDTH / 3, ..Block::standing(CELL_HEIGHT) },
         "▁" => Block::standing(3),
         "▂" => Block::standing(5),
         "▃" => Block::standing(8),

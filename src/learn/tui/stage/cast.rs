@@ -1,68 +1,42 @@
-//! Places the clients, nodes and sentinels, and draws them with their wall and arrows.
+//! Places the sentinels, the servers and the clients in rows of cards.
 
 use ratatui::layout::Rect;
 
-use super::clients::place_clients;
-use super::route::{Board, Ground};
 use super::table::TableLayout;
-use super::{StageCanvas, actor, columns, mesh, wall};
+use super::{StageCanvas, card, columns, fitting, wires::Wires};
 use crate::base::tr;
-use crate::learn::player::stage::{Actor, Arrow, ArrowKind, StageFrame};
+use crate::learn::player::stage::{Actor, PartTitle, StageFrame};
 use crate::learn::tui::{model::Model, theme::Ink};
 
-/// The columns between two boxes: one for a wall, and one on each side of it.
+/// The columns between two cards: one for a wall or a wire, and one on each side of it.
 const GUTTER: u16 = 3;
-const NARROWEST_BOX: u16 = 11;
-/// A box takes three quarters of a wide cell, within these limits.
-const WIDE_BOX: u16 = 30;
-const WIDEST_BOX: u16 = 42;
-/// Replicas stand side by side if each gets at least this width.
-pub(super) const COMFORTABLE_BOX: u16 = 18;
-/// Replicas that stand below each other leave this many columns for the link from their master.
-const INDENT: u16 = 3;
-/// The columns that a box needs besides the name: its borders, the sign and blanks.
-const AROUND_NAME: u16 = 6;
+const NARROWEST_CARD: u16 = 12;
+/// Replicas and clients stand side by side as long as each gets this width.
+const COMFORTABLE_CARD: u16 = 17;
+/// Outside a cluster, whose cards line up with the slot map, no card is wider.
+const WIDEST_CARD: u16 = 52;
 
 /// The heights of the rows of the cast.
 #[derive(Clone, Copy)]
 struct RowHeights {
-    client: u16,
-    /// The free rows below the clients.
-    lane: u16,
-    /// The first node of each shard, its head.
-    top: u16,
-    /// The free rows between two rows of nodes.
-    gap: u16,
+    /// A sentinel, or the first node of a shard.
+    head: u16,
     /// Each of the other nodes.
     below: u16,
+    /// The free rows between two rows of cards.
+    gap: u16,
 }
 
-impl RowHeights {
-    /// A sentinel is a line of text, or a box with room for its opinion and its vote.
-    fn sentinel(self) -> u16 {
-        if self.top == 1 { 1 } else { self.top.max(3) }
-    }
-}
-
-/// From the smallest to the largest.
-const SIZES: [RowHeights; 17] = [
-    RowHeights { client: 1, lane: 0, top: 1, gap: 0, below: 1 },
-    RowHeights { client: 1, lane: 1, top: 1, gap: 1, below: 1 },
-    RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 1 },
-    RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 2 },
-    RowHeights { client: 1, lane: 1, top: 2, gap: 2, below: 2 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 2, below: 2 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 2, below: 3 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 3, below: 3 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 4, below: 3 },
-    RowHeights { client: 1, lane: 2, top: 3, gap: 4, below: 3 },
-    RowHeights { client: 1, lane: 2, top: 4, gap: 4, below: 3 },
-    RowHeights { client: 1, lane: 2, top: 4, gap: 4, below: 4 },
-    RowHeights { client: 1, lane: 2, top: 4, gap: 5, below: 4 },
-    RowHeights { client: 3, lane: 2, top: 4, gap: 5, below: 4 },
-    RowHeights { client: 3, lane: 2, top: 4, gap: 7, below: 4 },
-    RowHeights { client: 3, lane: 3, top: 4, gap: 8, below: 4 },
-    RowHeights { client: 3, lane: 3, top: 5, gap: 10, below: 5 },
+/// From the largest to the smallest.
+const SIZES: [RowHeights; 8] = [
+    RowHeights { head: 3, below: 3, gap: 3 },
+    RowHeights { head: 3, below: 3, gap: 2 },
+    RowHeights { head: 3, below: 3, gap: 1 },
+    RowHeights { head: 3, below: 2, gap: 1 },
+    RowHeights { head: 2, below: 2, gap: 1 },
+    RowHeights { head: 2, below: 1, gap: 1 },
+    RowHeights { head: 1, below: 1, gap: 1 },
+    RowHeights { head: 1, below: 1, gap: 0 },
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -71,204 +45,174 @@ pub(super) struct HostArea {
     pub area: Rect,
 }
 
+#[derive(Default)]
 pub(super) struct Cast {
     pub area: Rect,
     pub places: Vec<HostArea>,
-    form: CastForm,
-}
-
-enum CastForm {
-    Boxes {
-        /// See [`Cast::gap`].
-        gap: Rect,
-        /// Whether there is room for arrows between the hosts.
-        has_lanes: bool,
-        /// The number of clients for which there is no room.
-        left_out: usize,
-    },
-    /// There is no room for boxes.
-    Table(TableLayout),
+    pub titles: Vec<(PartTitle, Rect)>,
+    /// The row from which on a figure may cover the cast.
+    pub needed_until: u16,
+    /// Whether there is room for wires between the hosts.
+    pub has_gaps: bool,
+    /// The number of clients for which there is no room.
+    left_out: usize,
+    /// Takes the place of the cards if they have no room.
+    table: Option<TableLayout>,
 }
 
 impl Cast {
-    /// Places the hosts at the top of `room`, as large as it allows.
-    pub fn place(m: &Model, stage: &StageFrame, room: Rect) -> Cast {
-        // A wall needs a lane.
-        for size in SIZES.into_iter().rev().filter(|size| stage.wall.is_none() || size.lane > 0) {
-            if let Some(cast) = Cast::with_boxes(stage, room, size)
+    /// Places the hosts at the top of `room`, as large as it allows. What must not be covered ends
+    /// at the row `latest_end`.
+    pub fn place(m: &Model, stage: &StageFrame, room: Rect, latest_end: u16) -> Cast {
+        for size in SIZES.into_iter().filter(|size| stage.wall.is_none() || size.gap > 0) {
+            if let Some(cast) = Cast::with_cards(stage, room, size)
                 && cast.area.height <= room.height
+                && cast.needed_until <= latest_end
             {
                 return cast;
             }
         }
-        let table = TableLayout::new(m, stage, room);
-        Cast { area: table.area, places: table.places(), form: CastForm::Table(table) }
+        let height = room.height.min(latest_end.saturating_sub(room.y));
+        let table = TableLayout::new(m, stage, Rect { height, ..room });
+        let area = table.area;
+        let places = table.places();
+        Cast { area, places, needed_until: area.bottom(), table: Some(table), ..Cast::default() }
     }
 
     pub fn is_table(&self) -> bool {
-        matches!(self.form, CastForm::Table(_))
-    }
-
-    /// Returns the free rows below the first row of nodes or, with sentinels, above those.
-    pub fn gap(&self) -> Rect {
-        match self.form {
-            CastForm::Boxes { gap, .. } => gap,
-            CastForm::Table(_) => Rect::ZERO,
-        }
+        self.table.is_some()
     }
 
     pub fn area_of(&self, host: usize) -> Option<Rect> {
         self.places.iter().find(|place| place.host == host).map(|place| place.area)
     }
 
-    /// Returns `None` if the boxes would be too narrow.
-    fn with_boxes(stage: &StageFrame, room: Rect, size: RowHeights) -> Option<Cast> {
+    /// Gives up the rows from `end` on, as far as they are not needed.
+    pub fn cover_from(&mut self, end: u16) {
+        let end = end.clamp(self.needed_until, self.area.bottom());
+        if end < self.area.bottom() {
+            self.area.height = end - self.area.y;
+            self.places.retain(|place| place.area.bottom() <= end);
+            self.left_out = 0;
+        }
+    }
+
+    /// Returns `None` if the cards would be too narrow.
+    fn with_cards(stage: &StageFrame, room: Rect, size: RowHeights) -> Option<Cast> {
+        let mut cast = Cast { has_gaps: size.gap > 0, ..Cast::default() };
+        let mut row = Rect { height: size.head, ..room };
+        let title_rows = size.gap.min(1);
+        for (title, actors) in
+            [(&stage.titles.sentinels, &stage.sentinels[..]), (&stage.titles.servers, &[])]
+        {
+            if let Some(title) = title.clone().filter(|_| title_rows > 0) {
+                cast.titles.push((title, Rect { height: title_rows, ..row }));
+                row.y += title_rows;
+            }
+            if !actors.is_empty() {
+                cast.places.extend(in_a_row(actors, row)?);
+                row.y = row.bottom() + size.gap;
+            }
+        }
+        cast.places.extend(place_servers(stage, row, size)?);
+        let nodes_end = cast.places.iter().map(|it| it.area.bottom()).max().unwrap_or(room.y);
+
         // The row stays free without clients, because redis-cli may appear at any time.
-        let client_row = Rect { height: size.client, ..room };
-        let top = Rect { y: client_row.bottom() + size.lane, height: size.top, ..room };
-
-        let servers = place_servers(stage, top, size)?;
-        let servers_end = servers.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
-        let heads =
-            Vec::from_iter(servers.iter().filter(|it| it.area.y == top.y).map(|it| it.host));
-        let clients = place_clients(stage, &heads, client_row);
-
-        let has_sentinels = !stage.sentinels.is_empty();
-        let gap_y = if has_sentinels { servers_end } else { top.bottom() };
-        let is_single_row = !has_sentinels && servers_end == top.bottom();
-        let gap = Rect {
-            y: gap_y,
-            height: if is_single_row { size.gap.div_ceil(2) } else { size.gap },
-            ..room
+        let all_nodes = cast.places.iter().map(|it| it.area).reduce(Rect::union).unwrap_or(room);
+        let client_row = Rect { y: nodes_end + size.gap, height: 1, ..all_nodes };
+        let clients = place_clients(stage, client_row);
+        cast.left_out = stage.clients.len() - clients.len();
+        cast.places.extend(clients);
+        cast.area = Rect { height: client_row.bottom() - room.y, ..room };
+        let is_subject = |client: &Actor| {
+            let mut arrows = stage.arrows.iter().filter(|arrow| arrow.lit);
+            client.lit || arrows.any(|arrow| [arrow.from, arrow.to].contains(&client.host))
         };
-        let sentinel_row = Rect { y: gap.bottom(), height: size.sentinel(), ..room };
-        let sentinels = in_a_row(&Vec::from_iter(&stage.sentinels), sentinel_row, GUTTER)?;
-
-        let bottom = if has_sentinels {
-            sentinel_row.bottom()
-        } else if is_single_row && heads.len() > 1 {
-            // The lines between the nodes of a single row hang below it.
-            gap.bottom()
+        let is_one_row = nodes_end == row.bottom();
+        cast.needed_until = if stage.clients.iter().any(is_subject) {
+            client_row.bottom()
+        } else if is_one_row && stage.arrows.iter().any(|arrow| arrow.lit) {
+            // The wires between the nodes of one row hang below it.
+            client_row.y
         } else {
-            servers_end
+            nodes_end
         };
-        let left_out = stage.clients.len() - clients.len();
-        Some(Cast {
-            area: Rect { height: bottom - room.y, ..room },
-            places: [servers, sentinels, clients].concat(),
-            form: CastForm::Boxes { gap, has_lanes: size.lane > 0, left_out },
-        })
-    }
-
-    /// Returns the wall and the ways of the arrows.
-    pub fn board(&self, stage: &StageFrame) -> Board {
-        let mut ground = Ground { area: self.area, places: self.places.clone(), wall: Vec::new() };
-        if !matches!(self.form, CastForm::Boxes { has_lanes: true, .. }) {
-            return Board::new(&ground);
-        }
-        if let Some(wall) = &stage.wall {
-            ground.wall = wall::cells(wall, self);
-        }
-        Board::with_routes(ground, &stage.arrows, &self.routing_order(stage))
-    }
-
-    /// Returns the indices of the arrows that need a way, in the order in which they get one.
-    fn routing_order(&self, stage: &StageFrame) -> Vec<usize> {
-        let mut order: Vec<usize> = (0..stage.arrows.len()).collect();
-        order.retain(|&index| !mesh::is_straight(&stage.arrows[index], stage, self));
-        // A command or a redirection needs the lane below the clients.
-        let is_request = |arrow: &Arrow| {
-            arrow.kind == ArrowKind::Message && stage.clients.iter().any(|c| c.host == arrow.from)
-        };
-        let traffic = stage.arrows.iter().filter(|arrow| arrow.kind == ArrowKind::Traffic);
-        if traffic.count() > 1 && stage.arrows.iter().any(is_request) {
-            order.retain(|&index| {
-                stage.arrows[index].lit || stage.arrows[index].kind != ArrowKind::Traffic
-            });
-        }
-        order.sort_by_key(|&index| match stage.arrows[index].kind {
-            ArrowKind::Replication => 0,
-            ArrowKind::Traffic => 1,
-            ArrowKind::Cut | ArrowKind::Message => 2,
-        });
-        order
+        Some(cast)
     }
 
     pub fn draw(&self, m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
-        match &self.form {
-            CastForm::Boxes { left_out, .. } => self.draw_boxes(m, stage, *left_out, canvas),
-            CastForm::Table(table) => table.draw(m, stage, canvas),
+        if let Some(table) = &self.table {
+            table.draw(m, stage, canvas);
+            return;
         }
-    }
-
-    fn draw_boxes(
-        &self,
-        m: &Model,
-        stage: &StageFrame,
-        left_out: usize,
-        canvas: &mut StageCanvas<'_>,
-    ) {
-        let board = self.board(stage);
-        mesh::draw(stage, self, &board, canvas);
-        if let Some(wall) = &stage.wall {
-            wall::draw(wall, &board, canvas);
+        let wires = Wires::new(stage, self);
+        for (title, row) in &self.titles {
+            // A rule would run into the wires.
+            let row = if wires.crosses(*row) { title_text(title, *row) } else { *row };
+            canvas.title(row, &title.name, Some(&title.note), false);
         }
-        let labels = board.draw(&stage.arrows, canvas);
-        mesh::draw_arrows(stage, self, &board, labels, canvas);
+        wires.draw(stage, self, canvas);
         for actor in stage.actors() {
             if let Some(area) = self.area_of(actor.host) {
-                actor::draw(m, actor, canvas, area);
+                card::draw(m, actor, canvas, area);
             }
         }
-        if left_out > 0 && self.area.height > 0 {
-            let text = tr!(m.lang, "and {} more", "另有 {} 个", left_out);
-            let y = self.area.y;
-            canvas.text(self.area.right().saturating_sub(columns(&text)), y, &text, Ink::Faint);
+        if self.left_out > 0 && self.has_gaps {
+            let text = tr!(m.lang, "and {} more clients", "另有 {} 个客户端", self.left_out);
+            let x = self.area.right().saturating_sub(columns(&text));
+            canvas.text(x, self.area.bottom() - 2, &text, Ink::Faint);
         }
     }
 }
 
-/// Divides a row into equal cells. Each ends with a gutter, except for the last.
-pub(super) fn cells(row: Rect, count: usize) -> Vec<Rect> {
-    let count = count.max(1) as u16;
-    let stride = (row.width + GUTTER) / count;
-    let margin = (row.width + GUTTER - stride * count) / 2;
-    let width = stride.saturating_sub(GUTTER);
-    (0..count).map(|index| Rect { x: row.x + margin + index * stride, width, ..row }).collect()
+/// Returns the part of a row that a title takes without its rule.
+pub(super) fn title_text(title: &PartTitle, row: Rect) -> Rect {
+    let note = fitting(&title.note, row.width / 3).map_or(0, columns);
+    Rect { width: columns(&title.name) + 1 + note, ..row }
 }
 
-pub(super) fn centred(cell: Rect, width: u16) -> Rect {
-    let width = width.min(cell.width);
-    Rect { x: cell.x + (cell.width - width) / 2, width, ..cell }
+/// Divides a row into equal cells with gutters between them.
+fn cells(row: Rect, count: usize) -> Vec<Rect> {
+    let count = count.max(1) as u32;
+    let edge = |index: u32| row.x + (index * u32::from(row.width + GUTTER) / count) as u16;
+    let cell =
+        |i| Rect { x: edge(i), width: (edge(i + 1) - edge(i)).saturating_sub(GUTTER), ..row };
+    (0..count).map(cell).collect()
 }
 
-/// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
-fn boxed(actor: &Actor, cell: Rect) -> Option<HostArea> {
-    let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + AROUND_NAME);
-    let width =
-        (cell.width * 3 / 4).clamp(WIDE_BOX, WIDEST_BOX).max(columns(&actor.name) + AROUND_NAME);
-    fits.then(|| HostArea { host: actor.host, area: centred(cell, width) })
+/// Returns the middle of a row, as wide as this many cards may be.
+fn room_for(count: usize, row: Rect) -> Rect {
+    let widest = count.max(1) * usize::from(WIDEST_CARD + GUTTER) - usize::from(GUTTER);
+    let width = widest.min(row.width.into()) as u16;
+    Rect { x: row.x + (row.width - width) / 2, width, ..row }
 }
 
-fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<HostArea>> {
-    let narrowed = |cell: Rect| centred(cell, cell.width.saturating_sub(gutter - GUTTER));
-    let cells = cells(row, actors.len()).into_iter().map(narrowed);
-    actors.iter().zip(cells).map(|(actor, cell)| boxed(actor, cell)).collect()
+fn comfortable_count(row: Rect) -> usize {
+    usize::from((row.width + GUTTER) / (COMFORTABLE_CARD + GUTTER)).max(1)
 }
 
-/// Places the shards side by side, with their heads in the row `top`.
+/// Returns `None` if the area is too narrow for the actor.
+fn card_of(actor: &Actor, area: Rect) -> Option<HostArea> {
+    let fits = area.width >= NARROWEST_CARD.max(card::INDENT + columns(&actor.name));
+    fits.then_some(HostArea { host: actor.host, area })
+}
+
+fn in_a_row(actors: &[Actor], row: Rect) -> Option<Vec<HostArea>> {
+    let cells = cells(room_for(actors.len(), row), actors.len());
+    actors.iter().zip(cells).map(|(actor, cell)| card_of(actor, cell)).collect()
+}
+
+/// Places the shards side by side, with their first nodes in the row `top`.
 fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
-    // Above the sentinels, a small shard takes one row, with its first node between the others.
+    // Below the sentinels, a small shard takes one row, so that each of them reaches each server.
     if let [nodes] = &stage.shards[..]
         && !stage.sentinels.is_empty()
-        && nodes.len() <= 3
+        && nodes.len() <= comfortable_count(top)
     {
-        let nodes = match &nodes[..] {
-            [first, second, third] => vec![second, first, third],
-            fewer => fewer.iter().collect(),
-        };
-        return in_a_row(&nodes, top, 2 * GUTTER);
+        return in_a_row(nodes, top);
     }
+    let across = stage.shards.iter().map(|nodes| nodes.len().saturating_sub(1).max(1)).sum();
+    let top = if stage.maps.is_empty() { room_for(across, top) } else { top };
     let mut places = Vec::new();
     for (nodes, cell) in stage.shards.iter().zip(cells(top, stage.shards.len())) {
         places.extend(place_shard(nodes, cell, size)?);
@@ -279,19 +223,30 @@ fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Option<Vec<
 /// Places the first node of a shard in `cell`, and the others below it.
 fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
     let (first, others) = nodes.split_first()?;
-    let head = boxed(first, cell)?;
-    let mut places = vec![head];
-    let row = Rect { y: cell.bottom() + size.gap, height: size.below, ..cell };
-    let count = others.len() as u16;
-    if count <= 1 || (cell.width + GUTTER) / count >= COMFORTABLE_BOX + GUTTER {
-        let wide = count * (WIDEST_BOX * 4 / 3 + GUTTER);
-        places.extend(in_a_row(&others.iter().collect::<Vec<_>>(), centred(row, wide), GUTTER)?);
-        return Some(places);
-    }
-    for (index, node) in (0..).zip(others) {
-        let x = head.area.x + INDENT;
-        let y = row.y + index * size.below;
-        places.push(boxed(node, Rect { x, y, width: head.area.width - INDENT, ..row })?);
+    let mut places = vec![card_of(first, cell)?];
+    let across = others.len().clamp(1, comfortable_count(cell));
+    let mut row = Rect { y: cell.bottom() + size.gap, height: size.below, ..cell };
+    for nodes in others.chunks(across) {
+        for (node, area) in nodes.iter().zip(cells(row, across)) {
+            places.push(card_of(node, area)?);
+        }
+        row.y = row.bottom() + size.gap.min(size.below - 1);
     }
     Some(places)
+}
+
+/// Places the clients in their order. If there are too many, those that are pointed at stay.
+fn place_clients(stage: &StageFrame, row: Rect) -> Vec<HostArea> {
+    let mut clients = Vec::from_iter(&stage.clients);
+    clients.sort_by_key(|client| !client.lit);
+    clients.truncate(comfortable_count(row));
+    loop {
+        let mut shown = clients.clone();
+        shown.sort_by_key(|client| client.host);
+        let cards = shown.iter().zip(cells(row, shown.len())).map(|(it, cell)| card_of(it, cell));
+        if let Some(places) = cards.collect() {
+            return places;
+        }
+        clients.pop();
+    }
 }

@@ -3,13 +3,12 @@
 use ratatui::layout::Position;
 use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::actor::has_footer;
 use super::cast::Cast;
 use super::layout::{HEADER_ROWS, StageLayout};
-use super::{actor::essential_lines, mesh, route::Board};
+use super::{card::has_highlight, wires::Wires};
 use crate::base::tr;
 use crate::learn::player::stage::{
-    Actor, Arrow, Cue, FigureRow, FigureShape, MAX_FIGURES, MeshLink, PhaseSpan, Phrase,
+    Actor, Arrow, Cue, FigureRow, FigureShape, MAX_FIGURES, MeshLink, PhaseColumn, Phrase,
     ShownExchange, SlotMap, Span, StageFrame,
 };
 use crate::learn::tui::{lesson::wrap::width, model::Model};
@@ -25,8 +24,8 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     let text = ScreenText::of(screen, HEADER_ROWS, m.area().bottom());
     // A reply that covers the stage is what the learner has asked for.
     let Some(cast) = layout.cast.take() else { return Vec::new() };
-    let board = cast.board(&stage);
-    let rendered = RenderedStage { stage, layout, cast, board, screen, text };
+    let wires = Wires::new(&stage, &cast);
+    let rendered = RenderedStage { stage, layout, cast, wires, screen, text };
 
     let mut missing = Vec::new();
     if m.is_cluster() && !rendered.has_slot_map() {
@@ -67,14 +66,14 @@ pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec
     let (stage, layout) = super::lay_out(m, screen.area);
     let Some(cast) = &layout.cast else { return Vec::new() };
     let mut found = Vec::new();
-    // A table has signs for the roles.
+    // A table, or a card of one row, has signs for the roles.
     for Actor { host, name, role, .. } in stage.actors() {
-        let area = cast.area_of(*host).unwrap_or_default();
-        if !cast.is_table() && !ScreenText::within(screen, area).has(role) {
+        let Some(area) = cast.area_of(*host).filter(|area| area.height > 1) else { continue };
+        if !ScreenText::within(screen, area).has(role) {
             found.push(tr!("{name} does not show its role", "{name} 没有显示角色"));
         }
     }
-    let has_timeline = layout.timeline.height > 0;
+    let has_timeline = layout.figure.height > 0;
     let others = [has_timeline, !stage.transcript.is_empty()];
     if stage.figures.len() + others.into_iter().filter(|it| *it).count() > MAX_FIGURES {
         found.push(tr!("there are more than {MAX_FIGURES} figures", "图示超过了 {MAX_FIGURES} 个"));
@@ -89,7 +88,8 @@ pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec
     }
     let places =
         Vec::from_iter((0..m.nodes()).map(|node| cast.area_of(node).map(Rect::as_position)));
-    let groups = m.scene().shards_and_sides();
+    let groups =
+        Vec::from_iter(stage.shards.iter().map(|nodes| nodes.iter().map(|it| it.host).collect()));
     if groups == last.groups && !last.places.is_empty() && places != last.places {
         found.push(tr!("the nodes have moved", "节点的位置变了"));
     }
@@ -108,7 +108,9 @@ enum LitPart<'a> {
     Arrow(&'a Arrow),
     FigureRow(&'a FigureRow, FigureShape),
     Timeline,
-    Phase(&'a PhaseSpan),
+    Lanes,
+    Tally(&'a Phrase),
+    Phase(&'a PhaseColumn),
     Exchange(&'a ShownExchange),
 }
 
@@ -127,19 +129,21 @@ fn lit_parts(stage: &StageFrame) -> Vec<LitPart<'_>> {
         parts.push(LitPart::Wall);
     }
     parts.extend(stage.arrows.iter().filter(|arrow| arrow.lit).map(LitPart::Arrow));
-    for figure in stage.figures.iter().chain(&stage.timeline.writes).filter(|figure| figure.lit) {
+    for figure in stage.figures.iter().filter(|figure| figure.lit) {
         parts.extend(figure.rows.iter().map(|row| LitPart::FigureRow(row, figure.shape)));
     }
-    if stage.timeline.lit {
-        parts.push(LitPart::Timeline);
+    if let Some(figure) = &stage.timeline {
+        parts.extend(figure.lit.then_some(LitPart::Timeline));
+        parts.extend(figure.lanes.iter().any(|lane| lane.lit).then_some(LitPart::Lanes));
+        parts.extend(figure.tally.iter().filter(|_| figure.is_tally_lit).map(LitPart::Tally));
     }
     parts.extend(followed_phases(stage).filter(|phase| phase.lit).map(LitPart::Phase));
     parts.extend(stage.transcript.iter().filter(|exchange| exchange.lit).map(LitPart::Exchange));
     parts
 }
 
-fn followed_phases(stage: &StageFrame) -> impl Iterator<Item = &PhaseSpan> {
-    stage.timeline.lane.iter().flat_map(|lane| &lane.phases)
+fn followed_phases(stage: &StageFrame) -> impl Iterator<Item = &PhaseColumn> {
+    stage.timeline.iter().flat_map(|figure| &figure.phases)
 }
 
 /// A stage, and the screen that it has been drawn on.
@@ -147,7 +151,7 @@ struct RenderedStage<'a> {
     stage: StageFrame,
     layout: StageLayout,
     cast: Cast,
-    board: Board,
+    wires: Wires,
     screen: &'a Buffer,
     /// Everything below the header.
     text: ScreenText,
@@ -159,18 +163,21 @@ impl RenderedStage<'_> {
     }
 
     fn has_timeline(&self) -> bool {
-        let text = self.rows_of(self.layout.timeline);
-        self.layout.timeline.height > 0 && followed_phases(&self.stage).all(|it| text.has(&it.name))
+        let text = self.rows_of(self.layout.figure);
+        self.layout.figure.height > 0 && followed_phases(&self.stage).all(|it| text.has(&it.name))
+    }
+
+    fn has_lanes(&self) -> bool {
+        let text = self.rows_of(self.layout.figure);
+        let mut lanes = self.stage.timeline.iter().flat_map(|figure| &figure.lanes);
+        lanes.any(|lane| lane.lit && text.has(&lane.name[0].text))
     }
 
     /// Returns whether the screen shows a part in full.
     fn has(&self, part: LitPart<'_>) -> bool {
         match part {
             LitPart::Map(map) => self.text.has_map(map),
-            LitPart::SlotMark(label) => {
-                let scale = self.rows_of(Rect { height: 1, ..self.layout.maps });
-                scale.has_phrase(label) && scale.has("▼")
-            }
+            LitPart::SlotMark(label) => self.text.has_phrase(label),
             LitPart::Actor(actor) => self.has_actor(actor),
             LitPart::Wall => {
                 let cast = self.rows_of(self.cast.area);
@@ -179,8 +186,10 @@ impl RenderedStage<'_> {
             LitPart::Arrow(arrow) => self.has_arrow(arrow),
             LitPart::FigureRow(row, shape) => self.text.has_row(row, shape),
             LitPart::Timeline => self.has_timeline(),
-            LitPart::Link(link) => mesh::link_between(&self.cast, link.a, link.b).is_some(),
-            LitPart::Phase(phase) => self.text.has(&phase.name) && self.text.has(&phase.took),
+            LitPart::Lanes => self.has_lanes(),
+            LitPart::Tally(tally) => self.text.has_phrase(tally),
+            LitPart::Link(link) => self.wires.link_between(link.a, link.b).is_some(),
+            LitPart::Phase(phase) => self.has_timeline() && self.text.has(&phase.took),
             LitPart::Exchange(exchange) => {
                 let mut lines = exchange.reply.iter().filter(|line| line.lit);
                 self.text.has(&exchange.command) && lines.all(|line| self.text.has(&line.text))
@@ -193,8 +202,7 @@ impl RenderedStage<'_> {
         let actor = self.stage.actors().find(|drawn| drawn.host == actor.host).unwrap_or(actor);
         let Some(area) = self.cast.area_of(actor.host) else { return false };
         let text = ScreenText::within(self.screen, area);
-        let is_flat = area.height == 2 && has_footer(actor, area);
-        let needed = if is_flat { 0 } else { usize::from(essential_lines(actor)) };
+        let needed = usize::from(actor.foot.is_none() || has_highlight(actor));
         text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
     }
 
@@ -203,9 +211,7 @@ impl RenderedStage<'_> {
             drawn.from == arrow.from && drawn.to == arrow.to && drawn.kind == arrow.kind
         };
         let Some(index) = self.stage.arrows.iter().position(is_same) else { return false };
-        let cast = &self.cast;
-        let is_drawn = self.board.has_route(index) || mesh::is_straight(arrow, &self.stage, cast);
-        is_drawn && self.rows_of(cast.area).has(&arrow.label)
+        self.wires.has_arrow(index, &self.cast) && self.rows_of(self.cast.area).has(&arrow.label)
     }
 
     fn rows_of(&self, area: Rect) -> ScreenText {
@@ -256,7 +262,7 @@ impl ScreenText {
     /// Whether the map is there with its title, and with the owner of its largest range.
     fn has_map(&self, map: &SlotMap) -> bool {
         let largest = map.ranges.iter().max_by_key(|range| range.last - range.first);
-        self.has(&map.title) && largest.is_some_and(|range| self.has_phrase(&range.label))
+        self.has(&map.title) && largest.is_some_and(|range| self.has(&range.owner.text))
     }
 }
 

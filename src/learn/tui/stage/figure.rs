@@ -2,7 +2,7 @@
 
 use super::{MarkedLine, columns, span_columns};
 use crate::learn::player::stage::{
-    FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, Segment, Span,
+    FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture,
 };
 use crate::learn::player::text::padded;
 use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
@@ -15,10 +15,6 @@ const MIN_BAR: u16 = 12;
 const MAX_BAR: u16 = 50;
 /// The room that a bar leaves for its text, so that it keeps its length while numbers change.
 const TEXT_BESIDE_BAR: u16 = 30;
-/// A meter with more voters has no gaps between its dots.
-const SPACED_VOTERS: usize = 7;
-/// With more voters, each dot stands for several.
-const MAX_DOTS: usize = 10;
 /// What stands between the sides of a figure.
 const WALL: &str = " ┃ ";
 /// A cell of a timer, from empty to full.
@@ -108,7 +104,7 @@ fn table(rows: &[FigureRow], widths: RowWidths) -> Vec<Vec<Span>> {
     for row in rows {
         let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
         match &row.gauge {
-            Some(gauge) if bar > 0 => line.extend(gauge_spans(gauge, bar)),
+            Some(gauge) if bar > 0 => line.extend(bar_spans(gauge, bar)),
             _ => line.push(blank(bar)),
         }
         for (span, &wide) in row.text.iter().zip(&cells) {
@@ -123,7 +119,7 @@ fn table(rows: &[FigureRow], widths: RowWidths) -> Vec<Vec<Span>> {
 fn row_lines(row: &FigureRow, widths: RowWidths) -> Vec<Vec<Span>> {
     let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
     if let Some(gauge) = &row.gauge {
-        line.extend(gauge_spans(gauge, widths.bar));
+        line.extend(bar_spans(gauge, widths.bar));
         line.push(blank(GAP));
     }
     let indent = span_columns(&line);
@@ -155,28 +151,6 @@ fn pieces(span: &Span, room: u16) -> Vec<Span> {
     texts.into_iter().map(|text| Span::new(text, span.ink)).collect()
 }
 
-fn gauge_spans(gauge: &Gauge, bar: u16) -> Vec<Span> {
-    match *gauge {
-        Gauge::Bar(ref segments) => bar_spans(segments, bar),
-        Gauge::Meter { count, needed, voters, ink } => meter_spans(count, needed, voters, ink),
-    }
-}
-
-/// Returns a meter such as `● ○│○`.
-fn meter_spans(count: usize, needed: usize, voters: usize, ink: Ink) -> Vec<Span> {
-    let voters = voters.max(needed);
-    let dots = voters.min(MAX_DOTS);
-    let dots_for = |votes: usize| (votes * dots).div_ceil(voters);
-    let gap = if dots <= SPACED_VOTERS { " " } else { "" };
-    let mut spans = Vec::new();
-    for dot in 1..=dots {
-        let (sign, ink) = if dot <= dots_for(count) { ('●', ink) } else { ('○', Ink::Faint) };
-        spans.push(Span::new(sign, ink));
-        spans.push(Span::new(if dot == dots_for(needed) { "│" } else { gap }, Ink::Text));
-    }
-    spans
-}
-
 /// Returns a bar that fills cell by cell, each from the bottom.
 pub(super) fn timer_bar(fill: u32, cells: u16) -> String {
     let per_cell = TIMER_LEVELS.len() as u32 - 1;
@@ -186,7 +160,7 @@ pub(super) fn timer_bar(fill: u32, cells: u16) -> String {
 }
 
 /// Draws each cell as the gravest of the segments in it, so that a short one is not lost.
-pub(super) fn bar_spans(segments: &[Segment], cells: u16) -> Vec<Span> {
+fn bar_spans(segments: &[Segment], cells: u16) -> Vec<Span> {
     let cells = u32::from(cells);
     let mut shown: Vec<Option<Segment>> = vec![None; cells as usize];
     let mut start = 0;
@@ -201,7 +175,8 @@ pub(super) fn bar_spans(segments: &[Segment], cells: u16) -> Vec<Span> {
         }
     }
     let span = |cell: Option<Segment>| match cell {
-        Some(segment) => Span::new(segment.texture.sign(), segment.ink),
+        Some(Segment { texture: Texture::Solid, ink, .. }) => Span::new('▆', ink),
+        Some(Segment { texture: Texture::Hatched, ink, .. }) => Span::new('╱', ink),
         None => Span::new('·', Ink::Faint),
     };
     shown.into_iter().map(span).collect()

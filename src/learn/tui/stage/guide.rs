@@ -11,7 +11,7 @@ use crate::learn::tui::theme::{Ink, prose};
 use crate::learn::tui::view::advice;
 
 /// The rows of the guide. Lessons have their own texts instead.
-const GUIDE_ROWS: u16 = 3;
+pub(super) const GUIDE_ROWS: u16 = 3;
 /// The columns for the bar to the left of the text.
 const MARGIN: u16 = 2;
 
@@ -31,11 +31,6 @@ pub(super) fn lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -> Vec<
 fn wrapped(sentence: &Span, width: usize) -> Vec<Span> {
     let lines = wrap(&sentence.text.replace('`', ""), width);
     lines.into_iter().map(|line| Span::new(line, sentence.ink)).collect()
-}
-
-/// Returns the rows that the stage leaves for these lines.
-pub(super) fn rows(m: &Model, lines: &[Span]) -> u16 {
-    if m.muted { 0 } else { (lines.len() as u16).max(GUIDE_ROWS) }
 }
 
 pub(super) fn draw(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {

@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns, span_columns};
 use crate::base::tr;
-use crate::learn::player::stage::{Span, StageFrame, format_clock};
+use crate::learn::player::stage::{Pace, Span, StageFrame, format_clock};
 use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
 
 /// How real time is written. The header shows only other speeds.
@@ -46,11 +46,17 @@ fn status_and_clock(m: &Model, stage: &StageFrame) -> Vec<Span> {
     for span in &stage.status {
         spans.push(Span::new(format!("{}  ", span.text), span.ink));
     }
-    let speed = m.speed_text();
+    let speed = match m.pace() {
+        Some(Pace { speed, .. }) if 2 * speed.simulated < speed.real => {
+            tr!(m.lang, "slow motion", "慢放")
+        }
+        Some(Pace { speed, .. }) if speed.is_slow_motion() => USUAL_SPEED.into(),
+        _ => m.speed_text(),
+    };
     if m.playing && speed != USUAL_SPEED {
         spans.push(Span::new(format!("{speed} "), Ink::Accent));
     }
     spans.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
-    spans.push(Span::new(format_clock(stage.timeline.now), Ink::Strong));
+    spans.push(Span::new(format_clock(stage.now), Ink::Strong));
     spans
 }

@@ -1,10 +1,11 @@
-//! Shares out the rows of the screen. The hosts get rows that depend only on its size, so that they
-//! stay in their places. The subject and the timeline share those below them.
+//! Shares out the rows of the screen. The map and the hosts get rows that depend only on its size,
+//! so that they stay in their places. The main figure and the notes share those below them.
 
 use ratatui::layout::Rect;
 
-use super::{MarkedLine, axis, cast::Cast, guide, map, notes::StageNotes};
-use crate::learn::player::stage::{Scene, Span, StageFrame};
+use super::timeline::TimeRows;
+use super::{MarkedLine, cast::Cast, guide, lens, map, notes::StageNotes};
+use crate::learn::player::stage::{FigureRoom, Scene, Span, StageFrame};
 use crate::learn::tui::model::{Model, Overlay};
 use crate::learn::tui::view::footer::note_lines;
 
@@ -12,25 +13,28 @@ use crate::learn::tui::view::footer::note_lines;
 const MAX_WIDTH: u16 = 180;
 pub(super) const HEADER_ROWS: u16 = 1;
 /// From this height on, empty rows separate the parts.
-const SPACIOUS_HEIGHT: u16 = 30;
-/// The usual rows of a lesson's card, and of a caption with the prompt.
-const CARD_ROWS: u16 = 7;
-const CAPTION_ROWS: u16 = 6;
-/// The rows for figures on the usual screen. Of any further rows, they get a third.
+const SPACIOUS_HEIGHT: u16 = 32;
+/// On a screen of this height, the bar of the slot map has one row. It gains one with every few
+/// further rows.
 const USUAL_HEIGHT: u16 = 24;
-const MIN_FIGURE_ROWS: u16 = 5;
-const MIN_CAST_END: u16 = 10;
-/// The rows that advice leaves for the hosts, the timeline and a short reply.
+const ROWS_PER_BAR_ROW: u16 = 5;
+const MAX_BAR_ROWS: u16 = 6;
+const MIN_CAST_END: u16 = 11;
+/// The rows that advice leaves for the hosts and a short reply.
 const ROWS_BESIDE_ADVICE: u16 = 7;
+/// The title and the phases of a failover, which a reply leaves in place.
+const BRIEF_FAILOVER_ROWS: u16 = 3;
+/// A failover needs a lane each for the master, the voters, the replicas and the clients.
+pub(super) const LEAST_LANES: u16 = 4;
 
 pub(super) struct StageLayout {
     pub header: Rect,
     pub maps: Rect,
     /// `None` while a long reply covers the hosts.
     pub cast: Option<Cast>,
-    pub timeline: Rect,
-    pub timeline_rows: axis::AxisRows,
-    /// The figures and the transcript.
+    /// The timeline or the lens.
+    pub figure: Rect,
+    /// The other figures and the transcript.
     pub notes: Rect,
     pub note_lines: Vec<MarkedLine>,
     /// The rows of the latest command and its reply that do not fit.
@@ -40,47 +44,68 @@ pub(super) struct StageLayout {
 }
 
 impl StageLayout {
-    pub fn new(m: &Model, scene: &Scene<'_>, stage: &StageFrame, screen: Rect) -> StageLayout {
+    /// If the timeline has too many lanes for its rows, it is replaced by one with fewer.
+    pub fn new(m: &Model, scene: &Scene<'_>, stage: &mut StageFrame, screen: Rect) -> StageLayout {
         let area = m.area().intersection(screen);
-        let width = area.width.saturating_sub(2).min(MAX_WIDTH);
+        let width = stage_width(m, screen);
         let rows =
             |y: u16, end: u16| Rect::new((area.width - width) / 2, y, width, end.saturating_sub(y));
         let (_, height) = m.size;
         let gap = u16::from(height >= SPACIOUS_HEIGHT);
 
-        let map_rows = map::rows(&stage.maps, m.cue.has_second_map);
+        let bar_rows = 1 + height.saturating_sub(USUAL_HEIGHT) / ROWS_PER_BAR_ROW;
+        let map_rows = map::rows(&stage.maps, bar_rows.min(MAX_BAR_ROWS));
         let maps = rows(HEADER_ROWS + gap, HEADER_ROWS + gap + map_rows);
         let top = maps.bottom() + gap.min(map_rows);
         let footer = area.bottom().saturating_sub(footer_rows(m));
         let guide_lines =
             guide::lines(m, scene, width, footer.saturating_sub(top + ROWS_BESIDE_ADVICE));
-        let guide = rows(footer.saturating_sub(guide::rows(m, &guide_lines)), footer);
+        let guide_rows = if m.muted { 0 } else { guide_lines.len() as u16 };
+        // A short caption begins in the usual row, unless a note pushes it up.
+        let usual_guide =
+            area.bottom().saturating_sub(if m.muted { 0 } else { 1 + guide::GUIDE_ROWS });
+        let guide = rows(footer.saturating_sub(guide_rows).min(usual_guide), footer);
 
-        // Only a long card, advice, or a lesson that points at too much takes rows from the hosts.
+        // Only a long card, advice, or a lesson that points at too much takes rows from the nodes.
         let notes = StageNotes::new(m, stage, width);
-        let needs_timeline = stage.timeline.is_pointed_at() || !m.has_card_below();
-        let timeline_min =
-            if needs_timeline { axis::AxisRows::least(&stage.timeline).total() } else { 0 };
-        let latest_end = guide.y.saturating_sub(notes.lit_rows() + timeline_min);
-        let cast = Cast::place(m, stage, rows(top, latest_end.min(cast_end(m))));
-        let below = rows(cast.area.bottom(), guide.y);
+        let pointed_rows = stage.timeline.as_ref().map_or(0, |it| TimeRows::pointed_at(it, width));
+        let latest_end = guide.y.saturating_sub(notes.lit_rows() + pointed_rows);
+        let mut cast = Cast::place(m, stage, rows(top, cast_end(m)), latest_end);
+        let is_covered = notes.needs_screen(guide.y.saturating_sub(cast.area.bottom()));
 
-        let is_covered = notes.needs_screen(below.height.saturating_sub(timeline_min));
-        let for_notes = notes.wanted_rows().min(below.height.saturating_sub(timeline_min));
-        let for_timeline = if is_covered { 0 } else { below.height.saturating_sub(for_notes) };
-        let has_other_subject = for_notes > 0 || stage.timeline.writes.is_some();
-        let is_aside = m.has_card_below() && gap == 0 && has_other_subject;
-        let timeline_rows = axis::AxisRows::within(&stage.timeline, width, for_timeline, is_aside);
-        let spare = for_timeline - timeline_rows.total();
-        let timeline = Rect { y: below.y + spare.min(1), height: timeline_rows.total(), ..below };
-        let air = u16::from(spare > 1 && timeline.height > 0);
-        let rest = rows(if is_covered { top } else { timeline.bottom() + air }, guide.y);
+        // If the timeline needs their rows, its lanes stand in for the clients' cards.
+        let plain_rows = plain_figure_rows(stage, width);
+        let has_failover = stage.timeline.as_ref().is_some_and(|it| !it.phases.is_empty());
+        let least_rows =
+            if has_failover { pointed_rows.max(BRIEF_FAILOVER_ROWS) } else { pointed_rows };
+        // A figure that nobody has asked for gives way to a failover.
+        let is_unasked = notes.lit_rows() == 0 && stage.transcript.is_empty();
+        let gives_way = has_failover
+            && is_unasked
+            && cast.needed_until + plain_rows + notes.wanted_rows() > guide.y;
+        let note_rows = if gives_way { 0 } else { notes.wanted_rows() };
+        let is_about_time = pointed_rows > 0 || stage.timeline.is_some() && is_unasked;
+        let wanted = if is_unasked { note_rows } else { notes.lit_rows() }
+            + if is_about_time { plain_rows } else { least_rows };
+        if cast.area.bottom() + wanted > guide.y {
+            cast.cover_from(guide.y.saturating_sub(wanted + 1));
+        }
+
+        let below = rows(cast.area.bottom(), guide.y);
+        let beside_figure = below.height.saturating_sub(least_rows).max(notes.lit_rows());
+        let for_notes = note_rows.min(beside_figure).min(below.height);
+        let for_figure = if is_covered { 0 } else { below.height - for_notes };
+        let air = u16::from(for_figure > plain_rows);
+        let figure_rows = figure_rows(m, scene, stage, Rect { height: for_figure - air, ..below });
+        let figure = Rect { y: below.y + air, height: figure_rows, ..below };
+        let air = u16::from(figure_rows > 0 && figure.bottom() + for_notes < guide.y);
+        let rest = rows(if is_covered { top } else { figure.bottom() + air }, guide.y);
+        let notes = StageNotes::new(m, stage, width);
         StageLayout {
             header: rows(0, HEADER_ROWS),
             maps,
             cast: (!is_covered).then_some(cast),
-            timeline,
-            timeline_rows,
+            figure,
             notes: rest,
             note_lines: notes.lines(usize::from(rest.height)),
             overflow: notes.wanted_rows().saturating_sub(rest.height),
@@ -90,12 +115,54 @@ impl StageLayout {
     }
 }
 
+fn stage_width(m: &Model, screen: Rect) -> u16 {
+    m.area().intersection(screen).width.saturating_sub(2).min(MAX_WIDTH)
+}
+
+/// Returns the room that the timeline has on this screen at best.
+pub(super) fn usual_figure_room(m: &Model, screen: Rect) -> FigureRoom {
+    let (_, height) = m.size;
+    let lanes = usize::from(height.saturating_sub(cast_end(m)) / 2 + 1);
+    FigureRoom { columns: stage_width(m, screen), lanes: lanes.min(FigureRoom::default().lanes) }
+}
+
+/// Returns the rows of the main figure with all its lanes, but without the extras.
+fn plain_figure_rows(stage: &StageFrame, width: u16) -> u16 {
+    match (&stage.timeline, &stage.lens) {
+        (Some(it), _) => {
+            TimeRows::within(it, width, u16::MAX).besides_lanes() + it.lanes.len() as u16
+        }
+        (None, Some(it)) => lens::rows(it),
+        (None, None) => 0,
+    }
+}
+
+/// Fits the main figure into a room, and returns its rows. One that is mere context is left out
+/// unless its main parts fit.
+fn figure_rows(m: &Model, scene: &Scene<'_>, stage: &mut StageFrame, room: Rect) -> u16 {
+    if let Some(lens) = &stage.lens {
+        return if room.height >= lens::LEAST_ROWS { lens::rows(lens).min(room.height) } else { 0 };
+    }
+    let excess = usize::from(plain_figure_rows(stage, room.width).saturating_sub(room.height));
+    let Some(figure) = &mut stage.timeline else { return 0 };
+    if excess > 0 {
+        let lanes = figure.lanes.len().saturating_sub(excess);
+        let cue = m.stage_cue(FigureRoom { columns: room.width, lanes });
+        if let Some(smaller) = scene.time_figure(&cue) {
+            *figure = smaller;
+        }
+    }
+    let least = if figure.phases.is_empty() { 2 + figure.lanes.len().max(1) as u16 } else { 2 };
+    if room.height < least && !figure.is_pointed_at() {
+        return 0;
+    }
+    TimeRows::within(figure, room.width, room.height).total().min(room.height)
+}
+
 /// Returns the row at which the room for the hosts ends, on a screen of this size.
 pub(crate) fn cast_end(m: &Model) -> u16 {
-    let text_rows = if m.lesson.is_some() { CARD_ROWS } else { CAPTION_ROWS };
     let (_, height) = m.size;
-    let figure_rows = MIN_FIGURE_ROWS + height.saturating_sub(USUAL_HEIGHT) / 3;
-    height.saturating_sub(text_rows + figure_rows).max(MIN_CAST_END)
+    (height / 2).saturating_sub(1).max(MIN_CAST_END)
 }
 
 /// Returns the rows for the prompt and the note, or for the keys. A lesson shows the keys itself.

@@ -1,68 +1,165 @@
-//! Draws the slot map: a row of slot numbers and marks, and a bar for each map.
+//! Draws the slot map: its title, a bar for each map with the latest writes on it, and a row of
+//! slot numbers and marks.
 
 use std::ops::Range;
 
-use ratatui::layout::Rect;
+use ratatui::{layout::Rect, style::Style};
 
-use super::{StageCanvas, columns, fitting};
-use crate::base::{Localized, localized};
-use crate::learn::player::stage::{Fill, SlotMap, SlotRange};
+use super::{StageCanvas, columns};
+use crate::learn::player::stage::{Fill, SlotMap, SlotRange, Span, StageFrame};
 use crate::learn::tui::theme::Ink;
 use crate::slot::SLOTS;
 
-/// Without hues, neighbouring owners differ in texture.
-const OWNED: [char; 2] = ['█', '▓'];
+/// A range of this many columns leaves its last one blank, to part it from the next.
+const WIDE_RANGE: u16 = 6;
 
-/// Says at the left end of the scale what the bar shows.
-pub(super) const FIRST_SLOT: Localized = localized("hash slots from 0", "哈希槽 0");
+/// More writes would hide the map.
+const CELLS_PER_WRITE: usize = 4;
 
-/// The scale and the actual map.
-const USUAL_ROWS: u16 = 2;
-
-pub(super) fn rows(maps: &[SlotMap], has_second_map: bool) -> u16 {
-    let Some((_, believed)) = maps.split_first() else { return 0 };
-    USUAL_ROWS + (believed.len() as u16).max(has_second_map.into())
+/// Returns the rows of the maps, if a single one has a bar of this height. Several maps share the
+/// rows of the bar and of the scale.
+pub(super) fn rows(maps: &[SlotMap], bar_rows: u16) -> u16 {
+    if maps.is_empty() { 0 } else { 1 + (bar_rows + 1).max(maps.len() as u16) }
 }
 
-pub(super) fn draw(maps: &[SlotMap], first_slot: &str, canvas: &mut StageCanvas<'_>, area: Rect) {
-    let Some(actual) = maps.first() else { return };
-    let titles = maps.iter().map(|map| columns(&map.title)).max().unwrap_or(0);
+pub(super) fn draw(stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let Some(first) = stage.maps.first() else { return };
+    if let Some(title) = &stage.titles.slots {
+        canvas.title(area, &title.name, Some(&title.note), first.lit);
+    }
+    let titles = stage.maps.iter().map(|map| columns(&map.title)).max().unwrap_or(0);
     let margin = if titles > 0 { (titles + 1).min(area.width / 2) } else { 0 };
-    let bars = Rect { x: area.x + margin, width: area.width - margin, ..area };
-    scale(actual, first_slot, canvas, bars);
-    for (y, map) in (area.y + 1..).zip(maps) {
-        canvas.label(area.x, y, &map.title, Ink::Strong, map.lit);
-        bar(map, canvas, Rect { y, height: 1, ..bars });
-        if map.lit {
+    let count = stage.maps.len() as u16;
+    let rows = area.height.saturating_sub(1);
+    let height = (rows.saturating_sub(1) / count).max(1);
+    let mut bar = Rect { x: area.x + margin, y: area.y + 1, width: area.width - margin, height };
+    for (index, map) in stage.maps.iter().enumerate() {
+        let is_lit = map.lit && index > 0;
+        canvas.label(area.x, bar.y + (height - 1) / 2, &map.title, Ink::Strong, is_lit);
+        draw_bar(stage, index, canvas, bar);
+        for y in (bar.y..bar.bottom()).filter(|_| map.lit) {
             canvas.mark_margin(area, y);
         }
+        bar.y += height;
+        if count > 1 {
+            // Without a line, the bar would melt into what stands below it.
+            canvas
+                .buffer
+                .set_style(Rect { y: bar.y - 1, height: 1, ..bar }, Style::new().underlined());
+        }
+    }
+    if bar.y < area.bottom() {
+        draw_scale(first, canvas, bar);
     }
 }
 
-/// Draws the marks, and the first slot of each range where there is room for it.
-fn scale(map: &SlotMap, first_slot: &str, canvas: &mut StageCanvas<'_>, area: Rect) {
-    let mut space = ScaleSpace { width: area.width, taken: Vec::new() };
+fn draw_bar(stage: &StageFrame, index: usize, canvas: &mut StageCanvas<'_>, bar: Rect) {
+    let map = &stage.maps[index];
+    let areas = Vec::from_iter(extents(&map.ranges, bar.width).iter().map(|it| area_of(it, bar)));
+    for (index, (range, &area)) in map.ranges.iter().zip(&areas).enumerate() {
+        fill(range.fill, &range.owner, canvas, area);
+        let needs_texture = area.width + 1 < WIDE_RANGE && !canvas.theme.shows_hues();
+        if needs_texture && range.fill == Fill::Served && index % 2 == 1 {
+            canvas.fill(area, '▒', canvas.theme.style(range.owner.ink));
+        }
+    }
+    let column = |slot: u16| {
+        let index = map.ranges.partition_point(|range| range.last < slot);
+        column_in(&map.ranges[index], slot, areas[index]).min(bar.right().saturating_sub(1))
+    };
+    let writes = stage.writes.iter().rev().filter(|write| write.map == index);
+    for write in writes.take(bar.area() as usize / CELLS_PER_WRITE) {
+        let range = map.range_of(write.slot);
+        let style = match range.fill {
+            Fill::Served => canvas.theme.solid(range.owner.ink),
+            _ => canvas.theme.style(Ink::Bad).bg(canvas.theme.panel()),
+        };
+        let y = bar.y + write.slot % bar.height;
+        canvas.styled(column(write.slot), y, if write.failed { "×" } else { "•" }, style);
+    }
+    for (range, area) in map.ranges.iter().zip(&areas) {
+        let marks = map.marks.iter().map(|mark| column(mark.slot));
+        name_owner(range.fill, &range.owner, canvas, marks.fold(*area, clear_of));
+    }
     for mark in &map.marks {
-        let x = column_of(mark.slot, &map.ranges, area.width).min(area.width.saturating_sub(1));
+        let area = Rect { x: column(mark.slot), width: 1, ..bar };
+        canvas.fill(area, '│', canvas.theme.style(mark.label.ink));
+    }
+}
+
+/// Returns the area, or its wider side if a mark in column `x` would run through a name.
+fn clear_of(area: Rect, x: u16) -> Rect {
+    let middle = area.x + area.width / 2;
+    if x.abs_diff(middle) > area.width / 6 {
+        area
+    } else if x < middle {
+        Rect { x: x + 1, width: area.right() - x - 1, ..area }
+    } else {
+        Rect { width: x - area.x, ..area }
+    }
+}
+
+/// Fills the area of some slots. Its colour is their owner's, and its texture their state.
+pub(super) fn fill(fill: Fill, owner: &Span, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let plain = canvas.theme.style(owner.ink).not_underlined();
+    match fill {
+        Fill::Served => canvas.fill(area, ' ', canvas.theme.solid(owner.ink)),
+        Fill::Unserved => canvas.fill(area, '╱', plain.not_bold().dim()),
+        Fill::Stale if area.width < WIDE_RANGE => {
+            canvas.fill(area, '≠', canvas.theme.style(Ink::Warn))
+        }
+        Fill::Stale => canvas.fill(area, '░', plain),
+        Fill::Unassigned | Fill::Unknown => canvas.fill(area, '·', plain),
+    }
+    if fill != Fill::Served {
+        canvas.shade(area);
+    }
+}
+
+/// Writes the owner in the middle of an area, if there is room.
+pub(super) fn name_owner(fill: Fill, owner: &Span, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let name = if fill == Fill::Stale { format!("≠ {}", owner.text) } else { owner.text.clone() };
+    let theme = canvas.theme;
+    let style = match fill {
+        Fill::Served => theme.solid(owner.ink),
+        _ => theme.style(owner.ink).bg(theme.panel()),
+    };
+    let text = format!(" {name} ");
+    if columns(&text) <= area.width {
+        let x = area.x + (area.width - columns(&text)) / 2;
+        canvas.styled(x, area.y + (area.height - 1) / 2, &text, style.bold());
+    }
+}
+
+/// Draws the marks, and the first and the last slot of each range where there is room for them.
+fn draw_scale(map: &SlotMap, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let extents = extents(&map.ranges, row.width);
+    let mut space = ScaleSpace { width: row.width, taken: Vec::new() };
+    for mark in &map.marks {
+        let index = map.ranges.partition_point(|range| range.last < mark.slot);
+        let x = column_in(&map.ranges[index], mark.slot, area_of(&extents[index], row)) - row.x;
         // Several marks need their shortest forms to fit beside each other.
         let skipped = if map.marks.len() > 1 { mark.label.forms.len() - 1 } else { 0 };
         let mut forms = mark.label.forms.iter().skip(skipped);
         if let Some((from, text)) = forms.find_map(|form| space.place_mark(x, form)) {
-            canvas.label(area.x + from, area.y, &text, mark.label.ink, mark.lit);
+            canvas.label(row.x + from, row.y, &text, mark.label.ink, mark.lit);
         }
     }
-
-    let ink = if map.lit { Ink::Voice } else { Ink::Faint };
-    let mut write = |x: u16, text: &str| {
-        if space.claim(x, columns(text)) {
-            canvas.text(area.x + x, area.y, text, ink);
+    let mut numbers = Vec::new();
+    for (range, extent) in map.ranges.iter().zip(&extents) {
+        let area = area_of(extent, row);
+        let last = range.last.to_string();
+        numbers.push((extent.start, range.first.to_string()));
+        if area.width > 2 * columns(&last) || extent.end == row.width {
+            numbers.push(((area.right() - row.x).saturating_sub(columns(&last)), last));
         }
-    };
-    let last_slot = (SLOTS - 1).to_string();
-    write(area.width.saturating_sub(columns(&last_slot)), &last_slot);
-    write(0, first_slot);
-    for (range, extent) in map.ranges.iter().zip(extents(&map.ranges, area.width)) {
-        write(extent.start, &range.first.to_string());
+    }
+    // The last slot of all comes first.
+    numbers.rotate_right(1);
+    for (x, text) in numbers {
+        if space.claim(x, columns(&text)) {
+            canvas.text(row.x + x, row.y, &text, if map.lit { Ink::Voice } else { Ink::Faint });
+        }
     }
 }
 
@@ -77,10 +174,10 @@ impl ScaleSpace {
     fn place_mark(&mut self, x: u16, label: &str) -> Option<(u16, String)> {
         let width = columns(label) + 2;
         if self.claim(x, width) {
-            return Some((x, format!("▼ {label}")));
+            return Some((x, format!("▲ {label}")));
         }
         let left = (x + 1).checked_sub(width)?;
-        self.claim(left, width).then(|| (left, format!("{label} ▼")))
+        self.claim(left, width).then(|| (left, format!("{label} ▲")))
     }
 
     /// Takes columns that touch no other text. Returns whether they were free.
@@ -95,34 +192,15 @@ impl ScaleSpace {
     }
 }
 
-fn bar(map: &SlotMap, canvas: &mut StageCanvas<'_>, area: Rect) {
-    for (range, Range { start, end }) in map.ranges.iter().zip(extents(&map.ranges, area.width)) {
-        let ink = range.label.ink;
-        let sign = match (range.fill, ink) {
-            (Fill::Served, Ink::Node(shard)) if !canvas.theme.shows_hues() => {
-                OWNED[shard % OWNED.len()]
-            }
-            (Fill::Served, _) => '█',
-            (Fill::Unserved, _) => '░',
-            (Fill::Stale, _) => '╱',
-            (Fill::Unassigned | Fill::Unknown, _) => '·',
-        };
-        let room = end - start;
-        canvas.repeat(area.x + start, area.y, sign, room, ink);
-        if let Some(name) = fitting(&range.label, room.saturating_sub(2)) {
-            let x = area.x + start + (room - columns(name) - 2) / 2;
-            let style = canvas.theme.style(ink).bold();
-            canvas.styled(x, area.y, &format!(" {name} "), style);
-        }
-    }
+/// Returns the part of a bar that a range fills.
+fn area_of(&Range { start, end }: &Range<u16>, bar: Rect) -> Rect {
+    let has_gap = end - start >= WIDE_RANGE && end < bar.width;
+    Rect { x: bar.x + start, width: end - start - u16::from(has_gap), ..bar }
 }
 
-fn column_of(slot: u16, ranges: &[SlotRange], width: u16) -> u16 {
-    let index = ranges.partition_point(|range| range.last < slot);
-    let SlotRange { first, last, .. } = ranges[index];
-    let Range { start, end } = extents(ranges, width)[index];
-    let inside = u32::from(slot - first) * u32::from(end - start) / u32::from(last - first + 1);
-    start + inside as u16
+fn column_in(range: &SlotRange, slot: u16, area: Rect) -> u16 {
+    let before = u32::from(slot - range.first) * u32::from(area.width);
+    area.x + (before / u32::from(range.last - range.first + 1)) as u16
 }
 
 /// Returns the columns of each range. Every range gets at least one, if there are enough.

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use ratatui::layout::Rect;
+use ratatui::{layout::Rect, style::Style};
 
 use super::cast::HostArea;
-use super::{StageCanvas, actor, columns, fitting};
+use super::{StageCanvas, card, columns, fitting};
 use crate::learn::player::stage::{Actor, NodeGroup, StageFrame, StageTable};
 use crate::learn::tui::{model::Model, theme::Ink};
 
@@ -87,13 +87,19 @@ impl TableLayout {
             canvas.text(self.area.x, y, label, row.label.ink);
         }
         for client in &self.clients {
-            actor::draw(m, find(stage, client.host), canvas, client.area);
+            card::draw(m, find(stage, client.host), canvas, client.area);
         }
         for Listing { group, x, y, named, more, state } in &self.listings {
             canvas.sign(*x, *y, group.kind.sign(), group.ink);
             let mut end = *x;
             for place in named {
-                end = actor::name(m, find(stage, place.host), canvas, place.area.x, *y);
+                end = card::name(
+                    m,
+                    find(stage, place.host),
+                    canvas,
+                    (place.area.x, *y),
+                    Style::new(),
+                );
             }
             end = canvas.text(end, *y, more, Ink::Text);
             canvas.text(end, *y, state, group.state.as_ref().map_or(Ink::Text, |state| state.ink));
@@ -151,7 +157,7 @@ fn place_clients(table: &StageTable, cells: &[Rect], rows: Range<u16>) -> Vec<Ho
     let mut clients = Vec::new();
     for (column, cell) in table.columns.iter().zip(cells) {
         for (&host, y) in column.clients.iter().zip(rows.clone()) {
-            // A line of text begins with a margin.
+            // A card begins with its edge.
             let area = Rect { x: cell.x - 1, y, width: cell.width + 1, height: 1 };
             clients.push(HostArea { host, area });
         }

@@ -1,10 +1,12 @@
 //! The wall of a partition: a line around the hosts on each of the smaller sides.
 
+use std::cmp::Reverse;
+
 use ratatui::layout::{Position, Rect};
 
-use super::StageCanvas;
 use super::cast::{Cast, HostArea};
 use super::route::{Board, Heading, junction};
+use super::{StageCanvas, columns, fitting};
 use crate::learn::player::stage::Wall;
 use crate::learn::tui::theme::Ink;
 
@@ -65,6 +67,16 @@ pub(super) fn draw(wall: &Wall, board: &Board, canvas: &mut StageCanvas<'_>) {
             |heading: &Heading| board.step(at, *heading).is_some_and(|to| board.is_wall(to));
         let arms = Heading::ALL.into_iter().filter(continues).map(Heading::bit).sum();
         canvas.sign(at.x, at.y, junction(arms, HEAVY), ink);
+    }
+    let cells = Vec::from_iter(board.wall());
+    let runs = cells.chunk_by(|a, b| (a.x + 1, a.y) == (b.x, b.y));
+    let labelled = |run: &[Position]| {
+        Some((run[0], fitting(&wall.label, (run.len() as u16).checked_sub(4)?)?))
+    };
+    if let Some((at, text)) =
+        runs.filter_map(labelled).min_by_key(|(_, text)| Reverse(columns(text)))
+    {
+        canvas.text(at.x + 1, at.y, &format!(" {text} "), ink);
     }
 }
 

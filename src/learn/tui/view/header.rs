@@ -83,7 +83,7 @@ fn health(m: &Model, width: u16) -> Line<'static> {
 /// Returns the stage's status if there is one, unless the details show a node's beliefs.
 fn status(m: &Model) -> (HealthLevel, String) {
     if m.has_stage() && m.nodes() <= MAX_NODES && m.observer == Observer::Truth {
-        let status = m.stage(&m.scene()).status.remove(0);
+        let status = m.scene().status().remove(0);
         let level = match status.ink {
             Ink::Good => HealthLevel::Healthy,
             Ink::Bad => HealthLevel::Unhealthy,

@@ -54,8 +54,7 @@ function isEventful(node) {
 
 /** Returns a colour for the canvas, which does not know CSS variables. @param {Ink} ink */
 function paint(ink) {
-  const style = getComputedStyle(sheet);
-  return colour(ink).replace(/var\((.+?)\)/, (_, name) => style.getPropertyValue(name));
+  return getComputedStyle(sheet).getPropertyValue(`--${ink}`);
 }
 
 /** @param {Micros} t */

@@ -84,18 +84,14 @@ function offsetIn(element, x) {
   return ((x - left) * element.offsetWidth) / width;
 }
 
-/** The hues of the shards. The theme sets the lightness. The first ones are far from red. */
-const HUES = [255, 180, 310, 125, 60, 350, 220, 285];
-
 /** Returns the CSS colour of an ink. @param {Ink} ink */
-function colour(ink) {
-  if (!ink.startsWith("node")) return `var(--${ink})`;
-  const shard = Number(ink.slice("node".length));
-  return `oklch(var(--lightness) 0.12 ${HUES[shard] ?? Math.round(shard * 137.5) % 360})`;
-}
+const colour = (ink) => `var(--${ink})`;
 
 /** Like `colour`, for areas. In the colour of text, they would be too heavy. @param {Ink} ink */
 const mild = (ink) => colour(ink === "text" || ink === "strong" ? "faint" : ink);
+
+/** Returns the attribute that gives a shape its colour. @param {Ink} ink */
+const tinted = (ink) => ({ style: `--c: ${colour(ink)}` });
 
 /** @param {Span} span */
 const inked = ({ text, ink }) => el("span", { className: "inked", "--c": colour(ink) }, text);
@@ -128,6 +124,14 @@ textWidth.font = "";
  */
 function fitting(phrase, room, size, weight = 400) {
   return phrase.forms.find((form) => textWidth(form, size, weight) <= room);
+}
+
+/**
+ * Returns the longest form that fits, or else the shortest.
+ * @param {Phrase} phrase @param {number} room @param {number} size
+ */
+function shortened(phrase, room, size, weight = 400) {
+  return fitting(phrase, room, size, weight) ?? phrase.forms.at(-1) ?? "";
 }
 
 // `play --browser` has another port at each start. Cookies outlast that, and localStorage does not.

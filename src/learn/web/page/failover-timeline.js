@@ -1,191 +1,275 @@
 "use strict";
-// The timeline: a lane for each outage, the scale, and the writes beneath it, all on one track.
+// The timeline: a failover with a column for each phase, or the writes. The engine positions its
+// parts in columns of text.
 
-/** @typedef {{left: number, right: number, row: number, leader: number | null}} LabelSpot */
+/** The heights of the parts, in pixels. The funnels join the true scale to the stretched one. */
+const BAR_HEIGHT = 14;
+const FUNNEL_HEIGHT = 18;
+const HEADING_HEIGHT = 30;
+const TICKS_HEIGHT = 16;
+/** The height of a lane with its gap: at least, with messages, with their labels, and at most. */
+const LANE_PITCH = { least: 15, messages: 21, labels: 25, most: 34 };
+/** A failover needs a lane each for the master, the voters, the replicas and the clients. */
+const LEAST_LANES = 4;
+const MOST_LANES_ASKED = 9;
+/** The width of a column of text, as a multiple of the font size. */
+const COLUMN_WIDTH = 0.54;
+const MOST_SQUEEZE = 0.65;
 
-/** Returns a time as a fraction of the track. @param {Axis} axis @param {Micros} t */
-const partOf = ({ from, to }, t) => clamp((t - from) / (to - from), 0, 1);
+const timelineFontSize = () => parseFloat(getComputedStyle($("timeline")).fontSize);
 
-/** @param {LabelSpot} a @param {LabelSpot} b */
-function collides(a, b) {
-  if (a.row === b.row) return a.left < b.right && b.left < a.right;
-  const [near, far] = a.row < b.row ? [a, b] : [b, a];
-  return near.row > 0 && far.leader != null && near.left < far.leader && far.leader < near.right;
+/** Returns the height of the parts above the lanes. @param {TimeFigure} figure */
+function headHeight({ phases }) {
+  return phases.length ? BAR_HEIGHT + FUNNEL_HEIGHT + HEADING_HEIGHT : TICKS_HEIGHT;
 }
 
-/**
- * Returns the spots for a label, the best first: inside its phase, or below it with a line that
- * leads to it. Positions are pixels from the beginning of the track.
- * @param {{from: number, to: number, length: number}} label @param {number} rows
- */
-function spotsFor({ from, to, length }, rows) {
-  /** @type {LabelSpot[]} */
-  const spots = [];
-  if (to - from >= length) return [{ left: from, right: to, row: 0, leader: null }];
-  const leader = (from + to) / 2;
-  for (let row = 1; row <= rows; row++) {
-    spots.push({ left: leader - length, right: leader, row, leader });
-    spots.push({ left: leader, right: leader + length, row, leader });
+/** Returns the height of the plot with its fewest lanes. @param {TimeFigure} figure */
+function leastPlotHeight(figure) {
+  return headHeight(figure) + Math.min(figure.lanes.length, LEAST_LANES) * LANE_PITCH.least;
+}
+
+/** The drawing below the title of the timeline. */
+class TimePlot {
+  /** @param {TimeFigure} figure @param {number} width @param {number} room Its greatest height. */
+  constructor(figure, width, room) {
+    this.figure = figure;
+    this.size = timelineFontSize();
+    this.width = width;
+    this.column = (width - 1) / (figure.gutter + figure.width);
+    this.top = headHeight(figure);
+    this.lanes = room >= leastPlotHeight(figure) ? figure.lanes : [];
+    const pitch = Math.floor((room - this.top) / Math.max(1, this.lanes.length));
+    const most = figure.phases.length ? LANE_PITCH.most : LANE_PITCH.labels;
+    this.pitch = clamp(pitch, LANE_PITCH.least, most);
+    const hasMessages = figure.phases.length > 0 && this.pitch >= LANE_PITCH.messages;
+    this.gap = hasMessages ? Math.min(this.pitch - 15, 14) : Math.ceil(this.pitch / 8);
+    this.messages = hasMessages && this.lanes.length ? figure.messages : [];
+    this.height = this.top + this.lanes.length * this.pitch;
   }
-  return spots;
-}
 
-/**
- * Extends `chosen` by one spot from each further list of choices, so that none collide.
- * @param {LabelSpot[][]} choices @param {LabelSpot[]} chosen @returns {LabelSpot[] | undefined}
- */
-function chooseSpots(choices, chosen) {
-  if (chosen.length === choices.length) return chosen;
-  for (const spot of choices[chosen.length]) {
-    if (chosen.some((other) => collides(other, spot))) continue;
-    const all = chooseSpots(choices, [...chosen, spot]);
-    if (all) return all;
+  /** @param {number} column */
+  x(column) {
+    return (this.figure.gutter + column) * this.column;
   }
-  return undefined;
-}
 
-/**
- * Returns a spot for each label between `least` and `most`, in as few rows as possible.
- * @param {{from: number, to: number, length: number}[]} labels
- * @param {number} least @param {number} most
- */
-function labelSpots(labels, least, most) {
-  const choices = (/** @type {number} */ rows) =>
-    labels.map((label) =>
-      spotsFor(label, rows).filter(({ left, right }) => left >= least && right <= most),
+  /** Returns the upper edge of a lane. @param {number} lane */
+  y(lane) {
+    return this.top + lane * this.pitch + Math.ceil(this.gap / 2);
+  }
+
+  /**
+   * @param {string} name The class. @param {number} from @param {number} to Columns.
+   * @param {number} y @param {number} height
+   */
+  box(name, from, to, y, height) {
+    const width = Math.max(0, this.x(to) - this.x(from) - 1);
+    return shape("rect", { class: name, x: this.x(from), y, width, height, rx: 2 });
+  }
+
+  /**
+   * Returns a text around the height `y`. It is squeezed to fit into `room`. In a recording, whose
+   * columns may be too narrow for that, it loses its last words.
+   * @param {Span} span @param {number} x @param {number} y @param {number} room
+   */
+  text({ text, ink }, x, y, room, name = "") {
+    const words = text.split(" ");
+    const width = () => textWidth(words.join(" "), this.size, name === "name" ? 600 : 400);
+    while (words.length > 1 && width() * MOST_SQUEEZE > room) words.pop();
+    const element = shape("text", { class: name, x, y, ...tinted(ink) }, words.join(" "));
+    if (width() > room) {
+      element.setAttribute("textLength", String(Math.max(room, this.column)));
+      element.setAttribute("lengthAdjust", "spacingAndGlyphs");
+    }
+    return element;
+  }
+
+  /**
+   * Returns a phase's part of the bar, its column, and the funnel between the two.
+   * @param {PhaseColumn} phase
+   */
+  phase(phase) {
+    const { from, to, trueFrom, trueTo, name, took, rule } = phase;
+    const state = phase.isCurrent ? "current" : took ? "over" : "coming";
+    const group = shape("g", { class: classOf(`phase ${state}`, phase) });
+    const top = BAR_HEIGHT + FUNNEL_HEIGHT;
+    const [left, right] = [this.x(from), this.x(to) - 1];
+    if (took) {
+      const [trueLeft, trueRight] = [this.x(trueFrom), this.x(trueTo) - 1];
+      const d = `M${trueLeft} ${BAR_HEIGHT}L${left} ${top}H${right}L${trueRight} ${BAR_HEIGHT}Z`;
+      // The numbers of two narrow phases would read as one.
+      const label = { text: trueTo - trueFrom > 1 ? phase.trueLabel.trim() : "", ink: "text" };
+      group.append(
+        shape("path", { class: "funnel", d }),
+        this.box("true", trueFrom, trueTo, 0, BAR_HEIGHT),
+        this.text(label, trueLeft + 3, BAR_HEIGHT / 2, trueRight - trueLeft - 3),
+      );
+    }
+    const room = right - left - 6;
+    const nameWidth = textWidth(`${name} `, this.size, 600);
+    const isCrowded = nameWidth + textWidth(took, this.size) > room;
+    const [tookX, tookY] = isCrowded ? [left + 4, top + 22] : [left + 4 + nameWidth, top + 9];
+    group.append(
+      this.box("column", from, to, top, this.height - top),
+      this.box("heading", from, to, top, HEADING_HEIGHT),
+      this.text({ text: name, ink: took ? "text" : "faint" }, left + 4, top + 9, room, "name"),
+      this.text({ text: took, ink: "text" }, tookX, tookY, room, "took"),
+      this.text({ text: isCrowded ? "" : rule, ink: "faint" }, left + 4, top + 22, room),
     );
-  for (let rows = 1; rows <= labels.length; rows++) {
-    const spots = chooseSpots(choices(rows), []);
-    if (spots) return spots;
+    return group;
   }
-  // With a row for each label, only lines can cross.
-  return labels.map((label, i) => ({ ...(choices(1)[i][0] ?? spotsFor(label, 1)[0]), row: i + 1 }));
-}
 
-/** Returns the title and the bar of a lane. @param {Axis} axis @param {Lane} lane */
-function laneRow(axis, { title, phases }) {
-  const bars = phases.map(({ from, to, is_over, ink, name, took }) =>
-    el("i", {
-      className: is_over ? "" : "open",
-      title: `${name} ${took}`,
-      "--left": percent(partOf(axis, from)),
-      "--part": percent(partOf(axis, to) - partOf(axis, from)),
-      "--c": colour(ink),
-    }),
-  );
-  const name = fitting(title, $("timeline").clientWidth / 6, SCALE_SIZE, 600) ?? title.forms.at(-1);
-  return [
-    el("b", { className: "name", title: title.forms[0] }, name ?? ""),
-    el("div", { className: "lane" }, ...bars),
-  ];
-}
+  /** @param {TimeFigure["ticks"][0]} tick */
+  tick({ x, label }) {
+    const text = label.text.replace("╷", "").trim();
+    const isTime = label.text.startsWith("╷");
+    const d = `M${this.x(x)} ${isTime ? 2 : TICKS_HEIGHT / 2}V${this.height}`;
+    const line = shape("path", { class: "tick", d, ...tinted(label.ink) });
+    const left = this.x(x) + (isTime ? 4 : -textWidth("▼", this.size) / 2);
+    return [line, this.text({ ...label, text }, left, TICKS_HEIGHT / 2, this.width - left)];
+  }
 
-/**
- * Labels the phases of the followed lane. The buttons are reused, so they can be clicked during
- * playback.
- * @param {Axis} axis @param {PhaseSpan[]} phases
- */
-function drawPhases(axis, phases) {
-  const box = $("phases");
-  render(
-    box,
-    phases.map((phase) => phase.name),
-    () => phases.map(({ name }) => el("button", { type: "button" }, el("b", {}, name), el("time"))),
-  );
-  const track = $("scale");
-  const whole = $("timeline");
-  const left = whole.offsetLeft - track.offsetLeft;
-  const labels = phases.map(({ from, to, name, took }) => ({
-    from: partOf(axis, from) * track.offsetWidth,
-    to: partOf(axis, to) * track.offsetWidth,
-    length: textWidth(`${name} ${took}`, SCALE_SIZE, 600) + 10,
-  }));
-  const spots = labelSpots(labels, left + 6, left + whole.offsetWidth - 6);
-  box.style.setProperty("--rows", String(Math.max(0, ...spots.map(({ row }) => row))));
-  for (const [i, phase] of phases.entries()) {
-    const label = /** @type {HTMLButtonElement} */ (box.children[i]);
-    const { left, right, row, leader } = spots[i];
-    const kind = leader == null ? "inside" : leader === left ? "after" : "before";
-    label.className = classOf(`phase ${kind}`, phase);
-    label.style.cssText = `left: ${left}px; width: ${right - left}px; --row: ${row}`;
-    label.style.setProperty("--c", colour(phase.ink));
-    label.onclick = () => goToTime(phase.from);
-    put(inside(label, "time"), phase.took);
+  /** @param {Lane} lane @param {number} index */
+  lane(lane, index) {
+    const [y, height] = [this.y(index), this.pitch - this.gap];
+    const middle = y + height / 2;
+    const [name, role] = lane.name;
+    const nameWidth = Math.min(textWidth(`${name.text} `, this.size, 600), this.x(0) - 3);
+    const states = shape("g", { class: "states" });
+    const group = shape("g", { class: classOf("lane", lane) }, states);
+    group.append(this.text(name, 0, middle, nameWidth, "name"));
+    const forRole = this.x(0) - nameWidth - 4;
+    if (textWidth(role.text, this.size) * MOST_SQUEEZE <= forRole) {
+      group.append(this.text(role, nameWidth, middle, forRole));
+    }
+    for (const [i, { from, to, label, line, isSolid }] of lane.spans.entries()) {
+      const end = lane.spans[i + 1]?.from ?? this.figure.width;
+      // The style sheet cuts the open states off at the present, which may lie within a column.
+      const last = to === this.figure.now ? Math.min(to + 1, end) : to;
+      const band = this.box(line.isHeavy ? "state heavy" : "state", from, last, y, height);
+      band.style.setProperty("--c", mild(line.ink));
+      states.append(band);
+      if (!label.text) continue;
+      const indent = end - from > 2 ? 5 : 2;
+      const room = this.x(end) - this.x(from) - indent - 2;
+      const width = isSolid ? Math.min(textWidth(label.text, this.size) + 5, room) + indent : 2;
+      const event = { x: this.x(from), y, width, height, style: `fill: ${mild(label.ink)}` };
+      if (label.ink !== "faint") group.append(shape("rect", event));
+      const text = isSolid ? { ...label, ink: "on" } : label;
+      group.append(this.text(text, this.x(from) + indent, middle, room));
+    }
+    if (lane.lit) group.prepend(this.box("ring", -this.figure.gutter - 0.6, 0, y, height));
+    return group;
+  }
+
+  /** Returns the arrows between the lanes, and the labels that find room beside their heads. */
+  messageShapes() {
+    const arrows = this.messages.map(({ x, from, to, label }) => {
+      const way = from < to ? 1 : -1;
+      const [upper, lower] = [Math.min(from, to), Math.max(from, to)];
+      const [top, bottom] = [this.y(upper + 1) - this.gap, this.y(lower)];
+      const [start, end] = way > 0 ? [top, bottom] : [bottom, top];
+      const left = this.x(x) + 1;
+      return { label, way, start, end, left, right: left + 1, top, bottom };
+    });
+    /** @type {Area[]} */
+    const taken = [...arrows];
+    return arrows.map(({ label, way, start, end, left }) => {
+      const group = shape("g", { class: "sent", style: `--c: ${mild(label.ink)}` });
+      group.append(
+        shape("path", { d: `M${left} ${start}V${end}l-2.5 ${-5 * way}h5l-2.5 ${5 * way}` }),
+        shape("circle", { cx: left, cy: start + way, r: 2 }),
+        shape("title", {}, label.text),
+      );
+      const width = textWidth(label.text, this.size - 2);
+      const y = end - (way * this.gap) / 2;
+      for (const x of this.pitch >= LANE_PITCH.labels ? [left + 6, left - 6 - width] : []) {
+        const spot = { left: x - 3, right: x + width + 3, top: y - 1, bottom: y + 1 };
+        const isInside = x >= this.x(0) && spot.right <= this.width;
+        if (!isInside || taken.some((other) => overlaps(spot, other))) continue;
+        taken.push(spot);
+        group.append(this.text(label, x, y, Infinity));
+        break;
+      }
+      return group;
+    });
+  }
+
+  draw() {
+    const { phases, ticks, scaleNames, now } = this.figure;
+    const plot = shape("svg", { width: this.width, height: this.height });
+    const heights = [BAR_HEIGHT / 2, BAR_HEIGHT + FUNNEL_HEIGHT + 9];
+    for (const [i, text] of scaleNames.entries()) {
+      plot.append(this.text({ text, ink: "faint" }, 0, heights[i], this.x(0) - 4));
+    }
+    const d = `M0 ${this.height}V${this.top + 2}l-3-4h6l-3 4`;
+    plot.append(
+      shape("g", {}, ...phases.map((phase) => this.phase(phase))),
+      ...ticks.flatMap((tick) => this.tick(tick)),
+      ...this.messageShapes(),
+      now === null ? "" : shape("path", { class: "present", d }),
+      ...this.lanes.map((lane, index) => this.lane(lane, index)),
+    );
+    return plot;
   }
 }
 
-/** Shows the present, the faults and repairs, and the ticks. @param {Axis} axis */
-function drawScale(axis) {
-  const box = $("scale");
-  const width = box.clientWidth;
-  const marks = axis.marks.map(({ at, label }) => ({ at: partOf(axis, at), ...label })).reverse();
-  const tick = (/** @type {Micros} */ t) => ({ at: partOf(axis, t), text: seconds(t, 0), ink: "faint" });
-  /** @type {typeof marks} */
-  const ticks = [];
-  for (let t = axis.from; t <= axis.to; t += axis.step) ticks.push(tick(t));
-  const now = partOf(axis, axis.now);
-  render(box, [marks, ticks, now, width], () => [
-    el("div", { className: now < 1 ? "past open" : "past", "--part": percent(now) }),
-    ...ticks.map(({ at }) => el("i", { className: "tick", "--left": percent(at) })),
-    ...marks.map(({ at, ink }) => el("i", { "--left": percent(at), "--c": colour(ink) })),
-    ...spread([...marks, ...ticks], width, 1).map(({ left, text, ink }) =>
-      el("span", { "--left": `${left}px`, "--c": colour(ink) }, text),
-    ),
-  ]);
+/** Returns the buttons that choose among several failovers. @param {[number, number]} choice */
+function failoverChoice([index, all]) {
+  const neighbour = (/** @type {string} */ word, /** @type {1 | -1} */ way) => {
+    const choose = () => chooseFailover([(index + way + all) % all, all]);
+    const element = button(way > 0 ? "›" : "‹", choose);
+    element.title = element.ariaLabel = say(word);
+    return element;
+  };
+  return [neighbour("earlier", -1), say("failoverOf", index + 1, all), neighbour("later", 1)];
 }
 
-/** @param {Axis} own The axis of the writes. @param {Axis} shown */
-function drawWrites(own, shown) {
-  const { writes } = own;
-  const box = $("writes");
-  box.style.setProperty("--shift", percent((own.from - shown.from) / (shown.to - shown.from)));
-  box.style.setProperty("--span", percent((own.to - own.from) / (shown.to - shown.from)));
-  box.hidden = !writes;
-  box.classList.toggle("lit", Boolean(writes?.lit));
-  render(box, writes, () =>
-    (writes?.rows ?? []).flatMap(({ label, gauge, text }) => [
-      el("b", { className: "name" }, label),
-      el("span", { className: "track" }, ...(gauge ? [gaugeOf(gauge)] : [])),
-      el("span", { className: "value" }, ...text.map(captionOf)),
-    ]),
-  );
-}
-
-/** The stretch of time that stands still while the reader drags the present. */
-let dragged = /** @type {Pick<Axis, "from" | "to" | "step"> | null} */ (null);
-
-/** Goes to the time under the pointer, which may be beyond the ends. @param {PointerEvent} event */
-function dragTo({ clientX }) {
-  if (!dragged) return;
-  const part = offsetIn($("scale"), clientX) / $("scale").offsetWidth;
-  goToTime(dragged.from + part * (dragged.to - dragged.from));
-}
-
-$("scale").onpointerdown = (event) => {
-  if (!isFree()) return;
-  const { from, to, step } = view.frame.stage.timeline;
-  dragged = { from, to, step };
-  $("scale").setPointerCapture(event.pointerId);
-  dragTo(event);
-};
-$("scale").onpointermove = dragTo;
-$("scale").onlostpointercapture = () => {
-  dragged = null;
-  redraw();
-};
-
-/** @param {Axis} own */
-function drawTimeline(own) {
-  const axis = { ...own, ...dragged };
+/** Draws the texts above and below the plot. @param {TimeFigure | null} figure */
+function drawTimelineTexts(figure) {
   const box = $("timeline");
-  box.hidden = axis.is_hidden && !isFree();
-  box.className = classOf(axis.writes ? "with-writes" : "", axis);
-  box.classList.toggle("free", isFree());
-  const { lane, other_lanes, from, to } = axis;
+  box.hidden = !figure;
+  box.classList.toggle("lit", Boolean(figure?.lit));
+  if (!figure) {
+    for (const part of [inside(box, "h3"), $("plot")]) render(part, null, () => []);
+    return;
+  }
+  const { name, title, tally, isTallyLit, choice, missing } = figure;
+  const offered = view.live && choice;
+  render($("failovers"), offered, () => (offered ? failoverChoice(offered) : []));
+  render($("missing"), missing, () => (missing ? marked(missing) : []));
+  const width = $("plot").clientWidth - $("failovers").offsetWidth;
+  render(inside(box, "h3"), [name, title, tally, isTallyLit, width], () => {
+    if (!tally) return titleParts(name, title, width);
+    const taken = textWidth(`${name} ${title?.forms.at(-1) ?? ""}`, TITLE_SIZE, 650) + 40;
+    const text = shortened(tally, width - taken, TITLE_SIZE, 600);
+    const badge = inked({ text, ink: tally.ink });
+    badge.classList.add("tally");
+    badge.classList.toggle("lit", isTallyLit);
+    return [...titleParts(name, title, width - textWidth(text, TITLE_SIZE, 600) - 24), badge];
+  });
+}
+
+/** Returns how far the present is on its way to the next event, so that it never stands still. */
+function partOfColumn() {
+  const { pace, t } = view.frame;
+  return pace ? clamp(1 - (pace.until - t) / pace.speed[0], 0, 1) : 0;
+}
+
+/** Draws as much of the plot as fits into a height. @param {number} room */
+function drawPlot(room) {
+  const box = $("plot");
+  const shown = view.frame.stage.timeline;
+  if (!shown) return;
   const width = box.clientWidth;
-  const lanes = lane ? [...other_lanes, lane] : [];
-  render($("lanes"), [lanes, from, to, width], () => lanes.flatMap((it) => laneRow(axis, it)));
-  drawWrites(own, axis);
-  drawScale(axis);
-  drawPhases(axis, lane?.phases ?? []);
+  const lanes = Math.floor((room - headHeight(shown)) / LANE_PITCH.least);
+  setFigureRoom({
+    columns: Math.floor(width / (COLUMN_WIDTH * timelineFontSize())),
+    lanes: clamp(lanes, LEAST_LANES, MOST_LANES_ASKED),
+  });
+  const figure = view.frame.stage.timeline ?? shown;
+  const plot = new TimePlot(figure, width, room);
+  const fits = plot.height <= room && plot.lanes.length + figure.phases.length > 0;
+  const present = figure.now === null ? figure.width : figure.now + partOfColumn();
+  box.style.setProperty("--present", `${Math.round(plot.x(present))}px`);
+  render(box, [figure, width, room], () => (fits ? [plot.draw()] : []));
 }

@@ -11,7 +11,7 @@ const nodeAction = (verbs) => () => {
 /** Selects the next or the previous node in the order of the picture. @param {1 | -1} way */
 function walk(way) {
   const { shards, sentinels } = view.frame.stage;
-  const hosts = [...shards.flat(), ...sentinels].map((actor) => actor.host);
+  const hosts = [...sentinels, ...shards.flat()].map((actor) => actor.host);
   const at = hosts.indexOf(view.node);
   select(hosts.at(at < 0 ? Math.min(way, 0) : (at + way) % hosts.length) ?? -1);
 }
@@ -61,7 +61,7 @@ function toggleView() {
 
 function enterKey() {
   if (view.info.teaches) press("enter");
-  else if (view.playing && view.frame.phase) reading.isSkipping = true;
+  else if (view.playing && view.frame.pace) seek(view.frame.pace.nextPhase);
   else if (view.node >= 0) toggleView();
 }
 

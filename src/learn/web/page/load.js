@@ -116,7 +116,6 @@ function recorded(run) {
     frame.stage = { ...run.frames[i - 1]?.stage, ...frame.stage };
   }
   const countAt = (/** @type {Micros} */ t) => countUpTo(run.frames, t, (frame) => frame.t);
-  const speedOf = (/** @type {Frame} */ { speed }) => (speed ? speed[0] / speed[1] : 1);
   /** @param {EngineRequest} question @returns {EngineReply} */
   const reply = (question) => {
     switch (question.do) {
@@ -128,12 +127,12 @@ function recorded(run) {
       case "chart":
         return run.chart;
       case "see": {
-        // Playback stops at the first frame that is in slower motion.
+        // Playback stops at the first frame of a failover.
         const [first, ...passed] = run.frames.slice(
           countAt(question.since ?? question.t) - 1,
           countAt(question.t),
         );
-        return passed.find((frame) => speedOf(frame) < speedOf(first)) ?? passed.at(-1) ?? first;
+        return passed.find((frame) => frame.pace && !first.pace) ?? passed.at(-1) ?? first;
       }
       case "beliefs":
         return [];

@@ -32,7 +32,7 @@ function drawHeader() {
   // The title of a lesson may take two lines on a phone.
   const lines = info.teaches && $("what").offsetHeight === 0 ? 1.7 : 1;
   const room = (inside(document, "h1").clientWidth - 36) * lines;
-  put($("title"), fitting({ forms, ink: "text" }, room, size, 650) ?? forms.at(-1) ?? "");
+  put($("title"), shortened({ forms, ink: "text" }, room, size, 650));
   const kind = info.cluster ? "Redis Cluster" : info.sentinels ? "Redis Sentinel" : "Redis";
   put($("what"), say("simulated", kind));
   const title = `${forms[0]} · ${say("simulated", kind)}`;
@@ -46,7 +46,7 @@ function drawHeader() {
 /** Shows the clock and the controls of playback. */
 function drawTransport() {
   const speed = pace();
-  const isSlow = view.playing && speed < 1 && !view.speed;
+  const isSlow = view.playing && speed <= 0.5 && !view.speed;
   put($("time"), seconds(view.t, speed < 0.05 ? 4 : 1));
   $("slow").hidden = !isSlow;
   if (isSlow) put($("slow"), say("slow", count(Math.round(1 / speed))));

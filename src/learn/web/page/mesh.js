@@ -10,28 +10,13 @@ const wires = new Map();
 /** @param {number} a @param {number} b */
 const wireKey = (a, b) => `${Math.min(a, b)} ${Math.max(a, b)}`;
 
-/**
- * Returns a path between two cards, which is straight if they stand in neighbouring rows.
- * @param {Box} from @param {Box} to @param {Box[]} all @param {number} shift @param {number} gap
- */
-function directRoute(from, to, all, shift, gap) {
-  if (Math.abs(from.row - to.row) !== 1) return route(from, to, all, shift, gap);
-  const [start, end] = from.row < to.row ? [from.bottom, to.top] : [from.top, to.bottom];
-  return `M${anchor(from, middleOf(to), shift)} ${start}L${anchor(to, middleOf(from), shift)} ${end}`;
-}
-
-/** Returns the path between two nodes. @param {number} a @param {number} b @param {Map<number, Box>} boxes */
-function wireBetween(a, b, boxes) {
+/** Returns the path between nodes. @param {number} a @param {number} b @param {Seating} seating */
+function wireBetween(a, b, { boxes, gap }) {
   const known = wires.get(wireKey(a, b));
   if (known) return known;
   const [from, to] = [Math.min(a, b), Math.max(a, b)].map((host) => /** @type {Box} */ (boxes.get(host)));
-  const all = [...boxes.values()];
-  const gap = parseFloat(getComputedStyle($("cards")).rowGap);
-  // Within the first row of nodes, an arch from right to left hangs down, away from the clients.
-  const isMirrored = from.row === to.row && from.left < to.left;
-  const d = isMirrored ? route(to, from, all, 0, gap) : directRoute(from, to, all, 0, gap);
+  const d = route(from, to, [...boxes.values()], 0, gap);
   const wire = /** @type {SVGPathElement} */ (shape("path", { d }));
-  wire.dataset.from = String(isMirrored ? Math.max(a, b) : Math.min(a, b));
   wires.set(wireKey(a, b), wire);
   return wire;
 }
@@ -46,11 +31,11 @@ async function pickPacket(packet) {
 
 /**
  * Returns a dot. It has a label if that finds room beside those in `taken`.
- * @param {Packet} packet @param {Map<number, Box>} boxes @param {Omit<Box, "row">[]} taken
+ * @param {Packet} packet @param {Seating} seating @param {Area[]} taken
  */
-function packetShape({ choice, label, way }, boxes, taken) {
-  const wire = wireBetween(choice.from, choice.to, boxes);
-  const { x, y } = pointAt(wire, Number(wire.dataset.from) === choice.from ? way / WHOLE : 1 - way / WHOLE);
+function packetShape({ choice, label, way }, seating, taken) {
+  const wire = wireBetween(choice.from, choice.to, seating);
+  const { x, y } = pointAt(wire, choice.from < choice.to ? way / WHOLE : 1 - way / WHOLE);
   const className = `packet ${label.toLowerCase()}`;
   const packet = shape("g", { class: className, transform: `translate(${x} ${y})` });
   packet.append(shape("circle", { class: "target", r: 11 }), shape("circle", { r: 3.5 }));
@@ -67,18 +52,19 @@ function packetShape({ choice, label, way }, boxes, taken) {
   return packet;
 }
 
-/** @param {Stage} stage @param {Map<number, Box>} boxes */
-function drawMesh({ mesh, packets }, boxes) {
+/** @param {Stage} stage @param {Seating} seating */
+function drawMesh({ mesh, packets }, seating) {
+  const { boxes } = seating;
   render($("mesh"), [mesh, [...boxes]], () => {
     wires.clear();
     return mesh.map(({ a, b, lit }) => {
-      const wire = wireBetween(a, b, boxes);
+      const wire = wireBetween(a, b, seating);
       wire.classList.toggle("lit", lit);
       return wire;
     });
   });
   render($("packets"), [packets, [...boxes]], () => {
     const taken = [...boxes.values()];
-    return packets.map((packet) => packetShape(packet, boxes, taken));
+    return packets.map((packet) => packetShape(packet, seating, taken));
   });
 }

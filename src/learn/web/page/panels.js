@@ -185,7 +185,11 @@ function outageText(outage) {
 }
 
 /** Returns whether there has been an outage or a failover that is worth comparing. */
-const hasOutage = () => view.frame.stage.timeline.lane !== null && !view.frame.phase;
+function hasOutage() {
+  const { phases = [], lanes = [] } = view.frame.stage.timeline ?? {};
+  const hasHarm = lanes.some((lane) => lane.spans.some((span) => span.line.isHeavy));
+  return !view.frame.pace && (phases.length > 0 || hasHarm);
+}
 
 /** Compares the outage for different timeouts. */
 function drawTried() {

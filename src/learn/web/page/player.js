@@ -43,6 +43,9 @@ const view = {
   node: -1,
   /** The packet that the reader has opened, until time moves. */
   packet: /** @type {PacketChoice | null} */ (null),
+  /** The failover that the reader has chosen, and how many there were to choose from. */
+  failover: /** @type {[number, number] | null} */ (null),
+  room: /** @type {FigureRoom | null} */ (null),
   playing: false,
   /** Null is the automatic speed. */
   speed: /** @type {Speed | null} */ (null),
@@ -143,7 +146,7 @@ function openRun(place) {
 
 /** Starts a run from its beginning. @param {Info} info */
 function begin(info) {
-  Object.assign(view, { t: 0, as: -1, node: -1, playing: false, goal: null });
+  Object.assign(view, { t: 0, as: -1, node: -1, failover: null, playing: false, goal: null });
   Object.assign(view, { formed: false, lessonOnRun: "", chart: { ...EMPTY } });
   printText("");
   loadFinished();
@@ -198,32 +201,48 @@ function loadChart() {
 loadChart.at = loadChart.took = 0;
 
 /**
- * Loads the present moment. If playback has come from `since`, it stops where a vote begins.
+ * Loads the present moment. If playback has come from `since`, it stops where a failover begins.
  * @param {Micros} [since]
  */
 function loadFrame(since) {
   if (!view.formed) return;
   const begin = performance.now();
   const t = Math.floor(view.t);
-  const before = since == null ? 0 : pace();
+  const wasPaced = Boolean(view.frame?.pace);
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
-  const { speed, packet } = view;
+  const { speed, packet, room } = view;
+  const failover = view.failover?.[0];
   const stoppedFor = repeatsHeartbeat() ? Math.floor(begin) : 0;
-  view.frame = ask({ do: "see", t, since, node, as, speed, packet, stoppedFor });
-  if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
-    view.t = view.frame.t;
+  view.frame = ask({ do: "see", t, since, node, as, speed, packet, room, failover, stoppedFor });
+  // The frame of a recording is usually a little earlier than the present.
+  const hasStopped = view.live ? view.frame.t < t : view.frame.pace && !wasPaced;
+  if (since != null && view.frame.t > since && hasStopped) view.t = view.frame.t;
   if (view.frame.coach.news) note(view.frame.coach.news);
   view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
   redraw();
   // Frames of large deployments are slow, so they leave time for input.
   const took = performance.now() - begin;
   loadFrame.next = took > 2 * BUDGET ? performance.now() + Math.min(took, 200) : 0;
+  const failovers = view.frame.stage.timeline?.choice?.[1];
+  if (view.failover && view.failover[1] !== failovers) chooseFailover(null);
 }
 loadFrame.next = 0;
 
+/** Null shows the latest failover. @param {[number, number] | null} choice */
+function chooseFailover(choice) {
+  view.failover = choice;
+  loadFrame();
+}
+
+/** Has the timeline laid out again if its room has changed. @param {FigureRoom} room */
+function setFigureRoom(room) {
+  if (room.columns === view.room?.columns && room.lanes === view.room.lanes) return;
+  view.room = room;
+  loadFrame();
+}
+
 /** @param {Micros} t */
 function seek(t) {
-  reading.isAtEnd = false;
   view.packet = null;
   view.t = clamp(Math.round(t), 0, view.info.end);
   reach(view.t + LOOK_AHEAD);
@@ -258,23 +277,16 @@ function toggle() {
 function pace() {
   const ratio = (/** @type {Speed | null | undefined} */ speed) => speed && speed[0] / speed[1];
   const chosen = isFree() && ratio(view.speed);
-  const suggested = ratio(view.frame.speed) ?? 1;
+  const suggested = ratio(view.frame.pace?.speed) ?? 1;
   if (chosen) return chosen;
-  if (suggested < 1) return suggested;
-  return ratio(view.goal?.speed) ?? Math.max(suggested, view.goal?.leastSpeed ?? 1);
+  if (suggested < 1 || !(view.info.teaches || view.goal)) return suggested;
+  return ratio(view.goal?.speed) ?? Math.max(1, view.goal?.leastSpeed ?? 1);
 }
 
-/** For how long the present phase has been shown, and whether the reader wants the next at once. */
-const reading = { wording: "", shownMs: 0, isAtEnd: false, isSkipping: false };
-const SKIP_SPEED = 10;
-
-/** Counts wall-clock time, and returns whether the caption is still unread. @param {number} ms */
-function isUnread(ms) {
-  const { wording = "", reading_ms = 0 } = view.frame.phase ?? {};
-  if (wording !== reading.wording)
-    Object.assign(reading, { wording, shownMs: 0, isAtEnd: false, isSkipping: false });
-  reading.shownMs += ms;
-  return reading.shownMs < reading_ms && !reading.isSkipping && !view.speed && !view.goal;
+/** Returns the next event of a failover, at which the automatic speed changes. */
+function nextPaceChange() {
+  const until = view.frame.pace?.until ?? Infinity;
+  return until > view.t && !(isFree() && view.speed) ? until : Infinity;
 }
 
 /** Advances playback to a time on the wall clock, in milliseconds. @param {number} now */
@@ -282,18 +294,11 @@ function advance(now) {
   const ms = clamp(now - advance.at, 0, LONGEST_STEP);
   advance.at = now;
   if (!view.playing || !view.formed) return;
-  const mustStay = isUnread(ms);
-  if (mustStay && reading.isAtEnd) return;
-  const speed = reading.isSkipping && !reading.isAtEnd ? SKIP_SPEED : pace();
   const since = Math.floor(view.t);
   const end = view.goal?.to ?? view.info.end;
   const known = view.done ? end : Math.max(view.t, view.chart.known - LOOK_AHEAD);
-  view.t = Math.min(view.t + ms * 1000 * speed, end, known);
+  view.t = Math.min(view.t + ms * 1000 * pace(), nextPaceChange(), end, known);
   loadFrame(view.speed ? undefined : since);
-  if (mustStay && !view.frame.phase?.wording.startsWith(reading.wording)) {
-    seek(since);
-    reading.isAtEnd = true;
-  }
   if (view.t >= end) reachGoal();
 }
 advance.at = 0;
@@ -330,7 +335,7 @@ async function perform(line) {
 /** Says who owns a slot, according to the map on the stage. @param {number} slot */
 function ownerOf(slot) {
   const range = view.frame.stage.maps[0]?.ranges.find((range) => slot <= range.last);
-  return [say("slot", slot), ...(range ? [range.label.forms[0]] : [])].join(": ");
+  return [say("slot", slot), ...(range ? [range.owner.text] : [])].join(": ");
 }
 
 /** Lets time run until a command has finished. @param {Micros} to */

@@ -1,27 +1,32 @@
 "use strict";
-// The cards of clients, nodes and sentinels, and the wall of a partition.
+// The cards of sentinels, servers and clients, and the wall of a partition. Their places depend
+// only on the deployment and on the size of the window.
 
-/** @typedef {{actor: Actor, row: number, x: number, width: number}} Place */
-/** @typedef {{row: number, left: number, right: number, top: number, bottom: number}} Box */
-/**
- * With a tab, the address stands above the card.
- * @typedef {{mostLines: number, hasTab: boolean}} CardStyle
- */
+/** @typedef {{left: number, right: number, top: number, bottom: number}} Area */
+/** @typedef {Area & {row: number}} Box */
 
-/** The narrowest and the widest card, in pixels. */
+/** The narrowest and the widest card, in pixels. The cards of a cluster line up with its slots. */
 const NARROWEST_CARD = 100;
-const WIDEST_CARD = 220;
-/** Narrower cards have smaller text, and wider ones larger text. */
-const NARROW = 140;
-const WIDE = 190;
-/** With more rows of cards, or with shards below each other, a table takes their place. */
-const MOST_CARD_ROWS = 5;
-/** The usual heights of a card and of the stage's other parts, and the limit for the gaps. */
-const CARD_HEIGHT = 80;
-const HEIGHT_AROUND_CARDS = 250;
-const WIDEST_GAP = 180;
+const WIDEST_CARD = 300;
+/** Narrower cards have smaller text. */
+const NARROW = 150;
+/** With more rows of nodes, a table takes the place of the cards. */
+const MOST_CARD_ROWS = 4;
+/** The lines in a card and the gap between two rows, from the most to the least generous. */
+const CARD_SIZES = [
+  { lines: 3, gap: 56 },
+  { lines: 2, gap: 46 },
+  { lines: 2, gap: 36 },
+  { lines: 2, gap: 28 },
+  { lines: 2, gap: 22 },
+  { lines: 1, gap: 20 },
+];
+/** The part of the window's height that the cards may take, without and with a slot map. */
+const CARDS_SHARE = { wide: [0.38, 0.335], upright: [0.33, 0.27] };
+const CLIENT_HEIGHT = { oneLine: 26, twoLines: 32 };
+const TITLE_HEIGHT = 20;
 /** The distance between a card and the wall around it. */
-const WALL_MARGIN = 6;
+const WALL_MARGIN = 4;
 
 /**
  * Splits a list into rows of nearly equal length.
@@ -35,7 +40,7 @@ function rowsOf(list, most) {
 }
 
 /**
- * Returns the columns of servers. Above sentinels, a few servers stand in one row, with the first
+ * Returns the columns of servers. Below sentinels, a few servers stand in one row, with the first
  * in the middle, so that each sentinel has a straight line to each of them.
  * @param {Stage} stage
  */
@@ -46,99 +51,120 @@ function columnsOf({ shards, sentinels }) {
   return row.map((server) => [server]);
 }
 
-/** Assigns each card its row and its horizontal position. */
+/** Assigns each card its place. */
 class Seating {
-  /** @param {Stage} stage @param {number} width */
-  constructor(stage, width) {
+  /** @param {Stage} stage @param {number} width @param {typeof CARD_SIZES[0]} size */
+  constructor(stage, width, { lines, gap }) {
     this.width = width;
-    this.gap = clamp(width / 22, 16, 44);
-    // Four shards stay side by side on a phone, although their cards become narrow.
-    this.columns = Math.max(1, Math.floor((width + this.gap) / (NARROWEST_CARD + this.gap)));
-    if (stage.shards.length === 4 && width > 330) this.columns = Math.max(this.columns, 4);
-    /** @type {Place[]} */
-    this.places = [];
-    const clientRows = rowsOf(stage.clients, this.columns);
-    this.row = clientRows.length;
-    for (const group of [columnsOf(stage), stage.sentinels.map((sentinel) => [sentinel])]) {
-      const rows = rowsOf(group, this.columns);
-      for (const shards of rows) this.seatShards(shards, rows[0].length);
+    this.gap = gap;
+    this.gutter = clamp(Math.round(width / 32), 14, 26);
+    /** @type {Map<number, Box>} */
+    this.boxes = new Map();
+    /** @type {(PartTitle & {top: number})[]} */
+    this.titles = [];
+    /** The lower edge of each row. @type {number[]} */
+    this.rowEnds = [];
+    this.top = WALL_MARGIN + 2;
+    const isSmall = width < 4 * NARROW;
+    this.lineHeight = isSmall ? 14 : 16;
+    this.cardHeight = (lines + 1) * this.lineHeight + (isSmall ? 10 : 14);
+
+    if (stage.sentinels.length) {
+      this.addTitle(stage.titles.sentinels);
+      this.seatInRows(stage.sentinels, stage.sentinels.length, this.cardHeight);
+      this.top -= TITLE_HEIGHT / 2;
+      this.addTitle(stage.titles.servers);
     }
-    for (const [row, clients] of clientRows.entries()) this.seatClients(clients, row, stage.wall);
+    this.seatShards(columnsOf(stage), stage.maps.length > 0);
+    // The row and the place of redis-cli are kept free, because it may appear at any time.
+    const places = Math.max(view.info.clients.length + 1, Math.min(columnsOf(stage).length, 3));
+    this.seatInRows(stage.clients, places, isSmall ? CLIENT_HEIGHT.twoLines : CLIENT_HEIGHT.oneLine);
+    this.height = this.top - gap + WALL_MARGIN + 2;
   }
 
-  /** Returns the width of each of `count` cards in a row. @param {number} count */
-  cardWidth(count) {
-    return Math.min(
-      WIDEST_CARD,
-      Math.max(WIDE - 1, this.width / 3),
-      (this.width + this.gap) / count - this.gap,
-    );
+  /** Returns the number of cards that fit side by side. @param {number} width */
+  across(width) {
+    return Math.max(1, Math.floor((width + this.gutter) / (NARROWEST_CARD + this.gutter)));
+  }
+
+  /** @param {number} left @param {number} width @param {number} count */
+  cells(left, width, count) {
+    const pitch = (width + this.gutter) / count;
+    return Array.from({ length: count }, (_, i) => ({
+      left: Math.round(left + i * pitch),
+      right: Math.round(left + (i + 1) * pitch - this.gutter),
+    }));
+  }
+
+  /** Returns cells in the middle of the stage, none of them too wide. @param {number} count */
+  centredCells(count, widest = WIDEST_CARD) {
+    const width = Math.min(this.width, count * (widest + this.gutter) - this.gutter);
+    return this.cells((this.width - width) / 2, width, count);
+  }
+
+  /** @param {PartTitle | null} title */
+  addTitle(title) {
+    if (title) this.titles.push({ ...title, top: this.top - WALL_MARGIN });
+    this.top += TITLE_HEIGHT;
+  }
+
+  /** @param {{actor: Actor, left: number, right: number}[]} seats @param {number} height */
+  addRow(seats, height) {
+    const row = { row: this.rowEnds.length, top: this.top, bottom: this.top + height };
+    for (const { actor, left, right } of seats) this.boxes.set(actor.host, { ...row, left, right });
+    this.rowEnds.push(row.bottom);
+    this.top += height + this.gap;
+  }
+
+  /** @param {Actor[]} actors @param {number} places @param {number} height */
+  seatInRows(actors, places, height) {
+    const rows = Math.ceil(places / this.across(this.width));
+    const cells = this.centredCells(Math.ceil(places / rows));
+    for (let row = 0; row < rows; row++) {
+      const own = actors.slice(row * cells.length, (row + 1) * cells.length);
+      this.addRow(own.map((actor, i) => ({ actor, ...cells[i] })), height);
+    }
   }
 
   /**
-   * Seats shards side by side. Replicas stand side by side, too, if there is room. Cards are as
-   * narrow as in a row of `least`.
-   * @param {Actor[][]} shards @param {number} least
+   * Seats each shard in a column. Its replicas stand side by side if there is room.
+   * @param {Actor[][]} shards @param {boolean} fillsWidth
    */
-  seatShards(shards, least) {
-    const wanted = shards.map((shard) => Math.max(1, shard.length - 1));
-    const room = Math.max(1, Math.floor(this.columns / shards.length));
-    const allFit = wanted.reduce((sum, span) => sum + span) <= this.columns;
-    const spans = wanted.map((span) => (allFit ? span : Math.min(span, room)));
-    const count = spans.reduce((sum, span) => sum + span);
-    const width = this.cardWidth(Math.max(count, least));
-    const pitch = Math.min((this.width + this.gap) / Math.max(count, least), width * 1.5);
-    let left = (this.width - pitch * (count - 1) - width) / 2;
-    let depth = 1;
-    for (const [i, [first, ...others]] of shards.entries()) {
-      for (const [level, actors] of [[first], ...rowsOf(others, spans[i])].entries()) {
-        const start = left + (pitch * (spans[i] - actors.length)) / 2;
-        for (const [k, actor] of actors.entries()) {
-          this.places.push({ actor, row: this.row + level, x: start + k * pitch, width });
-        }
-        depth = Math.max(depth, level + 1);
+  seatShards(shards, fillsWidth) {
+    const mostReplicas = Math.max(1, ...shards.map((shard) => shard.length - 1));
+    const widest = fillsWidth ? Infinity : Math.max(WIDEST_CARD, mostReplicas * NARROW * 1.5);
+    /** @type {Parameters<Seating["addRow"]>[0][]} */
+    const rows = [];
+    for (const [i, { left, right }] of this.centredCells(shards.length, widest).entries()) {
+      const [first, ...others] = shards[i];
+      const below = rowsOf(others, this.across(right - left));
+      for (const [row, actors] of [[first], ...below].entries()) {
+        const cells = this.cells(left, right - left, row ? below[0].length : 1);
+        (rows[row] ??= []).push(...actors.map((actor, k) => ({ actor, ...cells[k] })));
       }
-      left += pitch * spans[i];
     }
-    this.row += depth;
-  }
-
-  /**
-   * Seats clients above the nodes on their side of the wall.
-   * @param {Actor[]} clients @param {number} row @param {Wall | null} wall
-   */
-  seatClients(clients, row, wall) {
-    const nodes = [...this.places];
-    const width = Math.min(
-      this.cardWidth(clients.length),
-      wall ? (nodes[0]?.width ?? 150) : clamp(this.width / 4, NARROW - 1, 170),
-    );
-    const sideOf = (/** @type {Actor} */ actor) => wall?.sides.find((s) => s.includes(actor.host));
-    const seats = clients.map((actor, i) => {
-      const sameSide = wall ? nodes.filter((node) => sideOf(node.actor) === sideOf(actor)) : [];
-      const nearest = sameSide.filter((node) => node.row === sameSide[0].row);
-      const sum = nearest.reduce((sum, node) => sum + node.x + node.width / 2, 0);
-      const middle = nearest.length
-        ? sum / nearest.length
-        : (this.width * (i + 0.5)) / clients.length;
-      return { actor, row, x: middle - width / 2, width };
-    });
-    seats.sort((a, b) => a.x - b.x);
-    let free = 0;
-    for (const [i, seat] of seats.entries()) {
-      const needed = (seats.length - i) * (width + this.gap) - this.gap;
-      seat.x = clamp(seat.x, free, this.width - needed);
-      free = seat.x + width + this.gap;
-    }
-    this.places.unshift(...seats);
+    for (const seats of rows) this.addRow(seats, this.cardHeight);
   }
 }
 
-/** Returns the table, if the cards do not fit. @param {Stage} stage @param {number} width */
-function tableFor(stage, width) {
-  if (!stage.table) return null;
-  const { columns, row } = new Seating(stage, width);
-  return stage.shards.length > columns || row > MOST_CARD_ROWS ? stage.table : null;
+/**
+ * Returns the most generous seating that leaves room for the figures, or null if a table is better.
+ * @param {Stage} stage @param {number} width
+ */
+function seatingFor(stage, width) {
+  const { clientWidth, clientHeight } = document.body;
+  const shares = CARDS_SHARE[clientHeight >= clientWidth ? "upright" : "wide"];
+  // The height of the body differs between a lesson and free play, unlike that of the window.
+  const zoom = document.body.getBoundingClientRect().width / clientWidth;
+  const room = (innerHeight / zoom) * shares[stage.maps.length ? 1 : 0];
+  let seating = new Seating(stage, width, CARD_SIZES[0]);
+  const isCrowded =
+    stage.shards.length > seating.across(width) || seating.rowEnds.length > MOST_CARD_ROWS + 1;
+  if (stage.table && isCrowded) return null;
+  for (const size of CARD_SIZES.slice(1)) {
+    if (seating.height > room) seating = new Seating(stage, width, size);
+  }
+  return seating;
 }
 
 /**
@@ -154,65 +180,50 @@ const SIGNS = /** @type {Record<string, string>} */ ({
   "✗": "down",
   "»": "client",
   "?": "unknown",
+  "·": "unknown",
 });
-
-/**
- * Returns the font size and the padding of a card, and the width of its text.
- * @param {number} width
- */
-function metricsOf(width) {
-  if (width < NARROW) return { size: 11.5, padding: 4, room: width - 11 };
-  return { size: width < WIDE ? 13 : 14, padding: 8, room: width - 20 };
-}
 
 /** @param {Actor} actor */
 const whereabouts = ({ zone, address }) => `${zone} ${address}`.trim();
 
-/** Returns whether the title of a card has room for the address. @param {Place} place */
-function addressFits({ actor, width }) {
-  const { size, room } = metricsOf(width);
-  const texts =
-    textWidth(actor.name, size + 2, 700) +
-    textWidth(actor.role, size - 1) +
-    textWidth(whereabouts(actor), size - 2);
-  return texts + (width < NARROW ? 16 : 24) <= room;
+/** @param {Actor} actor @param {number} size @param {number} room */
+function cardHead(actor, size, room) {
+  const head = el("span", { className: "head" }, el("i", {}, actor.sign), el("b", {}, actor.name));
+  const place = whereabouts(actor);
+  let free = room - textWidth(`${actor.sign} ${actor.name}`, size + 1, 700);
+  // MOVED names a node only by its address, so it stands above the card if it has no room inside.
+  const hasTab = textWidth(place, size - 2) + 4 > free;
+  if (place && !hasTab) free -= textWidth(place, size - 2) + 2;
+  const role = actor.sign === "»" && actor.lines.length ? "" : actor.role;
+  if (role && textWidth(role, size - 1) + 2 <= free) head.append(el("span", {}, role));
+  if (place) head.append(el("small", { className: hasTab ? "tab" : "" }, place));
+  return head;
 }
 
-/** Returns the content of a card. @param {Place} place @param {CardStyle} style */
-function cardContent({ actor, width }, { mostLines, hasTab }) {
-  const kind = SIGNS[actor.sign];
-  const head = el("span", { className: "head" }, el("b", {}, actor.name));
-  // The guide refers to these signs.
-  if (["master", "replica", "sentinel"].includes(kind)) head.prepend(el("i"));
-  if (actor.role) head.append(el("span", {}, actor.role));
-  // MOVED names a node only by its address, so it is never left out.
-  if (actor.address) head.append(el("small", { className: hasTab ? "tab" : "" }, whereabouts(actor)));
-  const { size, room } = metricsOf(width);
-  const lines = actor.lines
-    .slice(0, Math.max(mostLines, kind === "sentinel" ? 2 : 1))
-    .map((line) => {
-      const text = fitting(line, room, size) ?? line.forms.at(-1) ?? "";
-      return inked({ text, ink: line.ink });
-    });
+/** @param {Actor} actor @param {number} width @param {number} height */
+function cardContent(actor, width, height) {
+  const [size, room] = width < NARROW ? [11, width - 10] : [13, width - 20];
+  const isOneLine = height === CLIENT_HEIGHT.oneLine;
+  const lineRoom = isOneLine ? room - textWidth(`» ${actor.name} `, size + 1, 700) : room;
+  const lines = actor.lines.map((line) =>
+    inked({ text: shortened(line, lineRoom, size), ink: line.ink }),
+  );
   if (actor.timer != null) {
     lines[0].classList.add("timer");
     lines[0].style.setProperty("--part", percent(actor.timer / WHOLE));
   }
-  const parts = [head, el("span", { className: "lines" }, ...lines)];
-  if (actor.foot) {
-    const text = fitting(actor.foot, width < NARROW ? width + 4 : room, size - 1, 600) ?? actor.foot.forms.at(-1) ?? "";
-    parts.push(el("span", { className: "foot", "--c": colour(actor.foot.ink) }, text));
-  }
-  if (actor.mark) {
-    const text = fitting(actor.mark, actor.foot ? room / 2 : room, size - 1, 600) ?? actor.mark.forms.at(-1) ?? "";
-    parts.push(el("span", { className: "foot shield", "--c": colour(actor.mark.ink) }, text));
-  }
-  return parts;
+  const badges = [actor.foot, actor.mark].flatMap((phrase) => phrase ?? []);
+  const badge = (/** @type {Phrase} */ phrase) =>
+    inked({ text: shortened(phrase, room / badges.length, size - 1, 600), ink: phrase.ink });
+  return [
+    cardHead(actor, size, room),
+    el("span", { className: "lines" }, ...lines),
+    el("span", { className: "badges" }, ...badges.map(badge)),
+  ];
 }
 
-/** Updates the card of a host, or creates it. @param {Place} place @param {CardStyle} style */
-function drawCard(place, style) {
-  const { actor, row, x, width } = place;
+/** Updates the card of a host, or creates it. @param {Actor} actor @param {Box} box */
+function drawCard(actor, box) {
   const isButton = canSelect(actor.host);
   let card = cards.get(actor.host);
   if (!card || isButton !== card instanceof HTMLButtonElement) {
@@ -221,56 +232,44 @@ function drawCard(place, style) {
     cards.set(actor.host, card);
   }
   if (isButton) card.ariaPressed = String(isSelected(actor.host));
-  if (!render(card, [place, style], () => cardContent(place, style))) return card;
-  card.className = classOf(`actor ${SIGNS[actor.sign]}${width < NARROW ? " narrow" : ""}`, actor);
-  card.style.cssText = `grid-row: ${row + 1}; margin-left: ${x}px; width: ${width}px`;
-  const { size, padding } = metricsOf(width);
-  card.style.fontSize = `${size}px`;
-  card.style.setProperty("--pad", `${padding}px`);
-  card.style.setProperty("--hue", mild(actor.ink));
+  const [width, height] = [box.right - box.left, box.bottom - box.top];
+  if (!render(card, [actor, box], () => cardContent(actor, width, height))) return card;
+  card.className = classOf(`actor ${SIGNS[actor.sign]}`, actor);
+  card.classList.toggle("narrow", width < NARROW);
+  card.classList.toggle("solid", actor.isSolid);
+  card.classList.toggle("one-line", height === CLIENT_HEIGHT.oneLine);
+  const place = `left: ${box.left}px; top: ${box.top}px; width: ${width}px; height: ${height}px`;
+  card.style.cssText = `${place}; --hue: ${mild(actor.ink)}`;
   const phrases = [...actor.lines, actor.foot, actor.mark].map((phrase) => phrase?.forms[0]);
   const facts = [actor.role, whereabouts(actor), ...phrases];
   card.title = card.ariaLabel = `${actor.name}: ${facts.filter(Boolean).join(", ")}`;
   return card;
 }
 
-/** Draws the cards, and returns where they are. @param {Stage} stage @param {number} mostLines */
-function drawCards(stage, mostLines) {
+/** @param {Stage} stage */
+const actorsOf = (stage) => [...stage.sentinels, ...stage.shards.flat(), ...stage.clients];
+
+/** @param {Stage} stage @param {Seating} seating */
+function drawCards(stage, { boxes, titles, width, height, lineHeight }) {
   const grid = $("cards");
-  const { places } = new Seating(stage, grid.clientWidth);
-  grid.classList.toggle("flat", places.length > 1 && places.every((place) => place.row <= 1));
-  // The gaps depend on nothing that changes from one stop to the next.
-  const rows = Math.max(...places.map((place) => place.row)) + 1;
-  const spare = $("stage").clientHeight - HEIGHT_AROUND_CARDS - rows * CARD_HEIGHT;
-  $("picture").style.setProperty("--roomy-gap", `${Math.min(spare / rows, WIDEST_GAP)}px`);
-  grid.style.setProperty("--lines", String(Math.min(mostLines, 2)));
-  const cramped = places.filter((place) => place.actor.address && !addressFits(place));
-  const all = places.map((place) => {
-    const hasTab = cramped.some((other) => other.width === place.width);
-    return drawCard(place, { mostLines, hasTab });
-  });
+  grid.style.cssText = `height: ${height}px; --line-height: ${lineHeight}px`;
+  render($("titles"), [titles, width], () =>
+    titles.map(({ name, note, top }) =>
+      el("h3", { className: "part", "--top": `${top}px` }, ...titleParts(name, note, width)),
+    ),
+  );
+  const all = actorsOf(stage).map((actor) =>
+    drawCard(actor, /** @type {Box} */ (boxes.get(actor.host))),
+  );
   const isSame =
     all.length === grid.childElementCount && all.every((card, i) => grid.children[i] === card);
-  if (!isSame) {
-    const focused = all.find((card) => card === document.activeElement);
-    grid.replaceChildren(...all);
-    focused?.focus({ preventScroll: true });
-  }
-  return places;
+  if (isSame) return;
+  const focused = all.find((card) => card === document.activeElement);
+  grid.replaceChildren(...all);
+  focused?.focus({ preventScroll: true });
 }
 
-/** Measures the cards. @param {Place[]} places @returns {Map<number, Box>} */
-function measureCards(places) {
-  const boxes = new Map();
-  for (const { actor, row, x, width } of places) {
-    const { offsetTop, offsetHeight } = /** @type {HTMLElement} */ (cards.get(actor.host));
-    const bottom = offsetTop + offsetHeight;
-    boxes.set(actor.host, { row, left: x, right: x + width, top: offsetTop, bottom });
-  }
-  return boxes;
-}
-
-/** @param {Omit<Box, "row">} a @param {Omit<Box, "row">} b */
+/** @param {Area} a @param {Area} b */
 function overlaps(a, b) {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
@@ -316,7 +315,7 @@ function drawWall(wall, boxes) {
             y: top - WALL_MARGIN,
             width,
             height,
-            rx: 13,
+            rx: 10,
           });
         });
       // The floor covers the inner edges, so that only the outline remains.

@@ -3,55 +3,27 @@
 
 /** Positions along a bar or an arrow are fractions of this number. */
 const WHOLE = 1000;
-/** Meters with more voters are drawn as a bar. */
-const MOST_DOTS = 15;
-/**
- * The number of lines in a card at each level of tightness. The style sheet narrows the gaps with
- * each level, and hides lines that the text does not point at.
- */
-const CARD_LINES = [3, 2, 2, 1, 1, 1];
+/** The font size of a part's title, in pixels. */
+const TITLE_SIZE = 12.5;
+/** A reply that the text does not point at scrolls, rather than take more pixels from the cards. */
+const LEAST_REPLY_HEIGHT = 90;
+const TIMELINE_MARGINS = 8;
 
-/** @param {Gauge} gauge */
-function gaugeOf(gauge) {
-  if ("bar" in gauge) {
-    const segments = gauge.bar.map(({ length, texture, ink }) =>
-      el("i", {
-        className: texture,
-        "--part": percent(length / WHOLE),
-        "--c": mild(ink),
-      }),
-    );
-    return el("span", { className: "gauge bar", ariaHidden: "true" }, ...segments);
-  }
-  const { count, needed, voters, ink } = gauge.meter;
-  const dots = [];
-  for (let i = 1; i <= Math.max(voters, needed); i++) {
-    dots.push(el("i", { className: i <= count ? "on" : i > voters ? "absent" : "" }));
-    if (i === needed) dots.push(el("b"));
-  }
-  const className = voters > MOST_DOTS ? "gauge meter many" : "gauge meter";
-  return el("span", { className, ariaHidden: "true", "--c": colour(ink) }, ...dots);
+/**
+ * Returns the content of a part's title. The note is left out if it does not fit.
+ * @param {string} name @param {Phrase | null} note @param {number} width
+ */
+function titleParts(name, note, width) {
+  const text = note && fitting(note, width - textWidth(name, TITLE_SIZE, 650) - 16, TITLE_SIZE);
+  return [el("b", {}, name), " ", text ? inked({ text, ink: note.ink }) : "", el("hr")];
 }
 
-/** The characters that stand for textures in the text of a figure. */
-const TEXTURES = /** @type {Record<string, string>} */ ({
-  "▆": "solid",
-  "×": "failed",
-  "▒": "hatched",
-  "▼": "lost",
-});
-
-/**
- * Shows a text of a figure. If it begins with the sign of a texture, that becomes a sample.
- * @param {Span} span
- */
-function captionOf(span) {
-  const sign = span.text.trimStart()[0];
-  if (!(sign in TEXTURES)) return inked(span);
-  const caption = inked({ ...span, text: span.text.trimStart().slice(1).trim() });
-  caption.classList.add("legend");
-  caption.prepend(el("span", { className: "bar" }, el("i", { className: TEXTURES[sign] })));
-  return caption;
+/** @param {Segment[]} gauge */
+function gaugeOf(gauge) {
+  const segments = gauge.map(({ length, texture, ink }) =>
+    el("i", { className: texture, "--part": percent(length / WHOLE), "--c": mild(ink) }),
+  );
+  return el("span", { className: "bar", ariaHidden: "true" }, ...segments);
 }
 
 /** Returns the cells of a row. @param {FigureRow} row @param {Figure["shape"]} shape */
@@ -59,14 +31,14 @@ function cellsOf({ label, gauge, text }, shape) {
   const name = el("span", { className: "name" }, label);
   if (shape === "side-by-side") return [el("p", {}, name, " ", ...text.map(inked))];
   if (shape === "table") return [name, gauge ? gaugeOf(gauge) : el("span"), ...text.map(inked)];
-  const value = el("span", { className: gauge ? "value" : "value long" }, ...text.map(captionOf));
+  const value = el("span", { className: gauge ? "value" : "value long" }, ...text.map(inked));
   return gauge ? [name, gaugeOf(gauge), value] : [name, value];
 }
 
 /** @param {Figure} figure */
 function figureOf(figure) {
   const { rows, shape } = figure;
-  const hasBar = shape === "rows" && rows.some(({ gauge }) => gauge && "bar" in gauge);
+  const hasBar = shape === "rows" && rows.some(({ gauge }) => gauge);
   const className = classOf(`figure ${shape}${hasBar ? " with-bar" : ""}`, figure);
   const cells = rows.flatMap((row) => cellsOf(row, shape));
   return el("div", { className, "--columns": rows[0].text.length }, ...cells);
@@ -81,110 +53,104 @@ function exchangeOf(exchange) {
   return el("div", { className: classOf("exchange", exchange) }, command, ...reply);
 }
 
-/** From this level on, parts that the text does not point at give way. */
-const PARTS_YIELD = 2;
-
-/** How tight the layout is, how many parts it leaves out, and what it was chosen for. */
-const fit = { level: 0, dropped: 0, key: "" };
-
 /** Returns the parts that may be left out, the least important first. */
 function optionalParts() {
   const unlit = (/** @type {string} */ selector) =>
-    /** @type {HTMLElement[]} */ ([...$("picture").querySelectorAll(`${selector}:not(.lit)`)]);
+    /** @type {HTMLElement[]} */ ([...$("notes").querySelectorAll(`${selector}:not(.lit)`)]);
   const parts = [...unlit(".exchange:not(:last-child)"), ...unlit(".figure").reverse()];
+  if (!$("lens").hidden) parts.push($("lens"));
   return isWaitingForReply() ? parts : [...parts, ...unlit(".exchange:last-child")];
 }
 
 /** Returns whether the last command may be one that the reader has typed. */
 const isWaitingForReply = () => isFree() && view.info.actions.length > 0;
 
+/** Returns the height of the plot that the text needs. @param {TimeFigure | null} figure */
+function pointedHeight(figure) {
+  if (!figure) return 0;
+  const isAboutWrites = figure.lit && !figure.phases.length;
+  if (isAboutWrites || figure.lanes.some((lane) => lane.lit)) return leastPlotHeight(figure);
+  return figure.lit || figure.phases.some((phase) => phase.lit) ? headHeight(figure) : 0;
+}
+
 /**
- * Draws the cards, if any, in the first layout in which everything fits.
- * @param {Stage} stage @param {boolean} hasCards
+ * Returns the heights to which the figures may reduce the room of the cards, the greatest first.
+ * Cards never move for them, and those that the text points at stay in sight.
+ * @param {Stage} stage @param {Seating} seating
  */
-function fitCards(stage, hasCards) {
-  const box = $("picture");
-  const parts = [stage.figures, stage.transcript].map((all) => all.map((part) => part.lit));
-  const hosts = [stage.clients.length, stage.shards.map((shard) => shard.length)];
-  const room = [box.offsetWidth, box.clientHeight];
-  const key = JSON.stringify([
-    view.info.name,
-    room,
-    hosts,
-    parts,
-    stage.figures.map((figure) => figure.rows.length),
-    stage.transcript.at(-1),
-    view.playing || view.t,
-  ]);
-  const isNew = key !== fit.key;
-  // During playback the layout only gets tighter, so that it does not flicker.
-  if (isNew) Object.assign(fit, { key, level: 0, dropped: 0 });
-  for (const part of box.querySelectorAll(".figure, .exchange")) part.removeAttribute("hidden");
-  const lastReply = /** @type {HTMLElement | null} */ ($("transcript").lastElementChild);
-  lastReply?.style.removeProperty("--spare");
-  const optional = optionalParts();
-  // At the last level, cards give up their lines. Only a highlighted part below them is worth that.
-  const tightest = CARD_LINES.length - (box.querySelector(".figure.lit, .exchange.lit") ? 1 : 2);
-  for (;;) {
-    for (const level of CARD_LINES.keys())
-      box.classList.toggle(`tight${level}`, fit.level >= level);
-    for (const [i, part] of optional.entries()) part.hidden = i < fit.dropped;
-    const places = hasCards ? drawCards(stage, CARD_LINES[fit.level]) : [];
-    if (box.scrollHeight <= box.clientHeight || fit.level === tightest) {
-      lastReply?.style.setProperty("--spare", `${roomBelow(lastReply, box)}px`);
-      if (isNew) revealLit(box);
-      return places;
-    }
-    if (fit.level >= PARTS_YIELD && fit.dropped < optional.length) {
-      fit.dropped++;
-      if (isNew) fit.level = 0;
-    } else {
-      fit.level++;
-    }
+function coveredHeights(stage, { boxes, rowEnds }) {
+  const hosts = actorsOf(stage).flatMap((actor) => (actor.lit ? [actor.host] : []));
+  for (const { from, to, lit } of stage.arrows) if (lit) hosts.push(from, to);
+  for (const { a, b, lit } of stage.mesh) if (lit) hosts.push(a, b);
+  if (stage.wall?.lit) hosts.push(...stage.wall.sides.flat());
+  const lowest = Math.max(0, ...hosts.map((host) => boxes.get(host)?.row ?? 0));
+  return rowEnds.slice(lowest, -1).map((end) => end + 10).reverse();
+}
+
+/**
+ * Shares out the height below the slot map, and returns the part that is left for the plot.
+ * @param {Stage} stage @param {number[]} covered See `coveredHeights`.
+ */
+function fitParts({ timeline }, covered) {
+  const [hosts, notes] = [$("hosts"), $("notes")];
+  hosts.style.maxHeight = "";
+  notes.className = "";
+  for (const part of notes.querySelectorAll("[hidden]")) part.removeAttribute("hidden");
+  const notesHeight = () => $("figures").offsetHeight + $("transcript").offsetHeight;
+  const aroundPlot = $("timeline").offsetHeight - $("plot").offsetHeight + TIMELINE_MARGINS;
+  const room = $("picture").clientHeight - (timeline ? aroundPlot : 0);
+  const roomBeside = (/** @type {number} */ height) =>
+    room - hosts.offsetHeight - $("lens").offsetHeight - height;
+  const needed = pointedHeight(timeline);
+  const isTight = () => {
+    const most = notes.querySelector(".lit") ? Infinity : LEAST_REPLY_HEIGHT;
+    return roomBeside(Math.min(notesHeight(), most)) < needed;
+  };
+  for (const part of optionalParts()) part.hidden = isTight();
+  notes.classList.toggle("tight", isTight());
+  for (const height of covered) if (isTight()) hosts.style.maxHeight = `${height}px`;
+  // The lanes of a failover can stand in for the row of the clients.
+  const forLanes = timeline?.phases.length ? leastPlotHeight(timeline) : 0;
+  const lacking = forLanes - roomBeside(notesHeight());
+  // In a low window, the reader scrolls to them.
+  const mayScroll = !view.info.teaches && notesHeight() === 0;
+  if (lacking > 0 && covered.length && (mayScroll || lacking <= hosts.offsetHeight - covered[0])) {
+    hosts.style.maxHeight = `${covered[0]}px`;
   }
+  return Math.max(mayScroll ? forLanes : needed, roomBeside(notesHeight()) - 1);
 }
 
-/**
- * Returns the free pixels of a box below its last part.
- * @param {HTMLElement} part @param {HTMLElement} box
- */
-function roomBelow(part, box) {
-  const outer = box.getBoundingClientRect();
-  const zoom = outer.height / box.offsetHeight || 1;
-  const padding = parseFloat(getComputedStyle(box).paddingBottom);
-  const room = (outer.bottom - part.getBoundingClientRect().bottom) / zoom - padding;
-  return box.scrollHeight > box.clientHeight ? 0 : Math.max(0, Math.floor(room));
-}
-
-/** Scrolls to what the text points at, or else to the top. @param {HTMLElement} box */
-function revealLit(box) {
-  box.scrollTop = 0;
+/** Scrolls to what the text points at, or else to the reply that the reader waits for. */
+function revealLit() {
+  const box = $("notes");
+  box.scrollTop = $("hosts").scrollTop = 0;
+  const lit = [...box.querySelectorAll(".lit")].reverse();
   // The result of a long output is at its end.
-  for (const exchange of $("transcript").children) {
-    exchange.scrollTop = exchange.scrollHeight;
-    const more = exchange.scrollTop > 0 ? say("moreAbove") : "";
-    exchange.querySelector(".command")?.setAttribute("data-more", more);
-  }
-  const all = [
-    ...box.querySelectorAll(".actor.lit, .figure.lit, .exchange.lit, .reply.lit"),
-  ].reverse();
-  if (isWaitingForReply()) all.push(...box.querySelectorAll(".exchange:last-child"));
-  for (const part of all) reveal(box, part);
+  const end = box.querySelectorAll(".exchange:last-child:not([hidden]) > :last-child");
+  for (const part of isWaitingForReply() ? [...lit, ...end] : [...end, ...lit]) reveal(box, part);
+  const more = box.scrollTop > 0 ? say("moreAbove") : "";
+  box.querySelector(".exchange:last-child .command")?.setAttribute("data-more", more);
 }
 
 /** @param {Stage} stage */
 function drawStage(stage) {
   render($("status"), stage.status, () => stage.status.map(inked));
-  drawMaps(stage.maps);
-  drawTimeline(stage.timeline);
-  render($("figures"), stage.figures, () => stage.figures.map(figureOf));
-  render($("transcript"), stage.transcript, () => stage.transcript.map(exchangeOf));
-  const table = tableFor(stage, $("above").clientWidth);
-  $("scene").hidden = table !== null;
-  drawTable(stage, table);
-  const boxes = measureCards(fitCards(stage, !table));
-  if (table) return;
-  drawWall(stage.wall, boxes);
-  drawMesh(stage, boxes);
-  drawArrows(stage, boxes);
+  drawMaps(stage);
+  const seating = seatingFor(stage, $("above").clientWidth);
+  $("scene").hidden = !seating;
+  drawTable(stage, seating ? null : stage.table);
+  if (seating) {
+    drawCards(stage, seating);
+    drawWall(stage.wall, seating.boxes);
+    drawMesh(stage, seating);
+    drawArrows(stage, seating);
+  }
+  drawLens(stage.lens);
+  drawTimelineTexts(stage.timeline);
+  const hasNewFigures = render($("figures"), stage.figures, () => stage.figures.map(figureOf));
+  const { transcript } = stage;
+  const hasNewReply = render($("transcript"), transcript, () => transcript.map(exchangeOf));
+  const tableHeights = [$("picture").clientHeight / 2];
+  drawPlot(fitParts(stage, seating ? coveredHeights(stage, seating) : tableHeights));
+  if (hasNewReply || (hasNewFigures && !view.playing)) revealLit();
 }

@@ -35,14 +35,13 @@ function drawTable(stage, table) {
   const box = $("table");
   box.hidden = !table;
   if (!table) return;
-  const all = [...stage.clients, ...stage.shards.flat(), ...stage.sentinels];
-  const actors = new Map(all.map((actor) => [actor.host, actor]));
+  const actors = new Map(actorsOf(stage).map((actor) => [actor.host, actor]));
   const { columns, rows } = table;
   const width = box.clientWidth / (columns.length + 1);
   const lines = Math.max(1, Math.floor(LINES_OF_NAMES / rows.length));
   const mostNames = Math.floor(width / NAME_WIDTH) * lines;
   const label = (/** @type {Phrase} */ phrase) =>
-    inked({ text: fitting(phrase, width, 12, 600) ?? phrase.forms.at(-1) ?? "", ink: phrase.ink });
+    inked({ text: shortened(phrase, width, 12, 600), ink: phrase.ink });
   /** @param {string} tag @param {number} column @param {(Node | string)[]} content */
   const cell = (tag, column, content) => {
     const isCutOff = columns.slice(column).some((it) => it.has_wall);

@@ -13,8 +13,8 @@ interface Requests {
   info: [{}, Info];
   work: [{ events: number }, Work];
   chart: [{}, Chart];
-  /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
-  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; stoppedFor?: number }, Frame];
+  /** With `since`, the frame may be earlier than `t`, where a command begins a failover. */
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; room: FigureRoom | null; failover?: number; stoppedFor?: number }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
   /** Closes the advice. The line `advise` asks for it. */
   dismiss: [{}, {}];
@@ -121,12 +121,10 @@ interface Frame {
   stage: Stage;
   /** What the text points at, as the lesson writes it. Tests look for it on the screen. */
   points: string[];
-  /** The speed that suits the moment, if it matters. */
-  speed: Speed | null;
+  /** In a failover: the speed that holds until its next event, and when its next phase begins. */
+  pace: { speed: Speed; until: Micros; nextPhase: Micros } | null;
   /** The node that gets a command which names none. */
   promptNode: NodeIndex;
-  /** The caption of a phase of a failover, which playback does not leave before it has been read. */
-  phase: { wording: string; reading_ms: number } | null;
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];
@@ -185,7 +183,9 @@ interface Phrase { forms: string[]; ink: Ink }
 
 interface Stage {
   status: Span[];
+  titles: Record<"slots" | "sentinels" | "servers", PartTitle | null>;
   maps: SlotMap[];
+  writes: LandedWrite[];
   clients: Actor[];
   shards: Actor[][];
   sentinels: Actor[];
@@ -196,14 +196,20 @@ interface Stage {
   packets: Packet[];
   arrows: Arrow[];
   figures: Figure[];
-  timeline: Axis;
+  lens: SlotLens | null;
+  timeline: TimeFigure | null;
   transcript: Exchange[];
 }
 
+interface PartTitle { name: string; note: Phrase }
+type Fill = "served" | "unserved" | "stale" | "unassigned" | "unknown";
 interface SlotMap { title: string; ranges: SlotRange[]; marks: SlotMark[]; lit: boolean }
-interface SlotRange { first: number; last: number; fill: string; label: Phrase }
+interface SlotRange { first: number; last: number; fill: Fill; owner: Span }
 interface SlotMark { slot: number; label: Phrase; lit: boolean }
-interface Wall { sides: number[][]; lit: boolean }
+interface LandedWrite { map: number; slot: number; failed: boolean }
+interface SlotLens { name: string; title: Phrase | null; slot: number; cells: LensCell[]; parts: { holder: Span; keys: string[] }[]; believer: string }
+interface LensCell { slot: number; owner: Span; fill: Fill; believed: Span | null }
+interface Wall { sides: number[][]; label: Phrase; lit: boolean }
 
 interface Actor {
   host: number;
@@ -213,6 +219,7 @@ interface Actor {
   address: string;
   zone: string;
   ink: Ink;
+  isSolid: boolean;
   lines: Phrase[];
   timer: number | null;
   foot: Phrase | null;
@@ -232,7 +239,7 @@ interface Packet { choice: PacketChoice; label: string; way: number }
 interface Arrow {
   from: number;
   to: number;
-  kind: "traffic" | "replication" | "cut" | "message";
+  kind: "link" | "replication" | "cut" | "message";
   label: string;
   ink: Ink;
   broken: boolean;
@@ -241,26 +248,33 @@ interface Arrow {
 }
 
 interface Figure { rows: FigureRow[]; shape: "rows" | "side-by-side" | "table"; lit: boolean }
-interface FigureRow { label: string; gauge: Gauge | null; text: Span[] }
-type Gauge =
-  | { bar: { length: number; texture: string; ink: Ink }[] }
-  | { meter: { count: number; needed: number; voters: number; ink: Ink } };
+interface FigureRow { label: string; gauge: Segment[] | null; text: Span[] }
+interface Segment { length: number; texture: "solid" | "hatched"; ink: Ink }
 
-interface Axis {
-  from: Micros;
-  to: Micros;
-  now: Micros;
-  step: Micros;
-  lane: Lane | null;
-  other_lanes: Lane[];
-  writes: Figure | null;
-  is_hidden: boolean;
-  marks: { at: Micros; label: Span }[];
+/** The room for the timeline. All its positions are columns of text. */
+interface FigureRoom { columns: number; lanes: number }
+
+interface TimeFigure {
+  name: string;
+  title: Phrase | null;
+  tally: Phrase | null;
+  isTallyLit: boolean;
+  choice: [number, number] | null;
+  gutter: number;
+  width: number;
+  scaleNames: [string, string];
+  phases: PhaseColumn[];
+  ticks: { x: number; label: Span }[];
+  lanes: Lane[];
+  messages: { x: number; from: number; to: number; label: Span }[];
+  now: number | null;
+  missing: string | null;
   lit: boolean;
 }
 
-interface Lane { title: Phrase; phases: PhaseSpan[] }
-interface PhaseSpan { name: string; from: Micros; to: Micros; took: string; is_over: boolean; ink: Ink; lit: boolean }
+interface PhaseColumn { from: number; to: number; name: string; took: string; rule: string; trueFrom: number; trueTo: number; trueLabel: string; isCurrent: boolean; lit: boolean }
+interface Lane { name: [Span, Span]; spans: LaneSpan[]; lit: boolean }
+interface LaneSpan { from: number; to: number; label: Span; isSolid: boolean; line: { ink: Ink; isHeavy: boolean } }
 
 interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: boolean }
 

@@ -99,7 +99,7 @@ struct Truth {
 impl Truth {
     /// `frame` is the latest one of the session.
     fn of(session: &Session, frame: &Value) -> Truth {
-        let moment = session.branch().moment(session.lang, Dur::ZERO);
+        let moment = session.branch().moment(session.lang);
         let world = moment.timeline.world().clone();
         let lost = |ledger: Option<&Ledger>| ledger.map(|it| it.lost_by_cause.clone());
         let before = SimTime(world.now().0.saturating_sub(JUST_NOW));

@@ -51,6 +51,12 @@ fn items(list: &Value) -> &[Value] {
     list.as_array().unwrap_or_else(|| panic!("{list} is not a list"))
 }
 
+/// Whether a frame asks for a hundredth of real time, or less.
+fn is_slow(frame: &Value) -> bool {
+    let [simulated, real] = [0, 1].map(|index| frame["pace"]["speed"][index].as_u64());
+    simulated.is_some_and(|simulated| real >= Some(100 * simulated))
+}
+
 /// Returns the role of a node on the stage.
 fn role<'a>(frame: &'a Value, name: &str) -> &'a Value {
     let mut nodes = items(&frame["stage"]["shards"]).iter().flat_map(items);
@@ -127,20 +133,24 @@ fn repeats_a_changed_run_from_its_actions() {
     assert_eq!(totals[1]["takeovers"], json!([{"from": "n2", "by": "n5"}]));
     let after = see(&mut session, 60_000_000);
     let outage = about(Dur(totals[1]["outage"].as_u64().expect("an outage")));
-    let title = &after["stage"]["timeline"]["lane"]["title"]["forms"][0];
-    assert_eq!(*title, format!("n5 replaces n2: {outage}"), "the comparison agrees");
+    let title = &after["stage"]["timeline"]["title"]["forms"][0];
+    assert_eq!(
+        *title,
+        format!("n5 replaced n2 after an outage of {outage}"),
+        "the comparison agrees"
+    );
     assert_eq!(after["lesson"], "lessons/18-automatic-failover");
 
-    // Playback stops where each short phase begins, and is slow at the vote.
-    let mut since = 2_000_000;
+    // The pace leads from event to event, and is slow at the vote.
+    let mut t = 2_000_000;
     loop {
-        let frame = ask(&mut session, json!({"do": "see", "since": since, "t": 60_000_000}));
-        let stop = frame["t"].as_u64().expect("a time");
-        assert!(since < stop && stop < 20_000_000, "from {since} to {stop}");
-        if frame["speed"][1].as_u64() >= Some(100) {
+        let frame = see(&mut session, t);
+        if is_slow(&frame) {
             break;
         }
-        since = stop;
+        let next = frame["pace"]["until"].as_u64().expect("a time");
+        assert!(t < next && next < 20_000_000, "from {t} to {next}");
+        t = next;
     }
 
     // The same action at the same time gives the same run.
@@ -299,8 +309,7 @@ fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
     let text = recording::frames(&mut session, usize::MAX).expect("no limit");
     assert!(text.len() < 2_000_000, "{} bytes", text.len());
     let frames: Value = serde_json::from_str(&text).expect("JSON");
-    let is_slow = |frame: &&Value| frame["speed"][1].as_u64() >= Some(100);
-    assert!(items(&frames).iter().filter(is_slow).count() >= 10);
+    assert!(items(&frames).iter().filter(|frame| is_slow(frame)).count() >= 10);
     assert!(items(&frames).iter().all(|frame| frame["actions"] == json!([])));
     assert_eq!(recording::frames(&mut session, 1000), None);
 }

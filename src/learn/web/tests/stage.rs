@@ -1,5 +1,6 @@
 //! What the stage draws, beside what other readers of the same run find.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use serde_json::{Value, json};
@@ -131,7 +132,13 @@ fn check_messages(mut session: Session) -> Vec<String> {
     let traffic = Traffic { formed, flights };
     let nodes = session.plan.nodes.len();
     let mut labels = Vec::new();
-    for t in moments() {
+    let mut checked = BTreeSet::new();
+    // The messages of a failover are seen only while it plays slowly, from event to event.
+    let mut due = Vec::from_iter(moments());
+    while let Some(t) = due.pop() {
+        let next_event =
+            ask(&mut session, json!({"do": "see", "t": t.0}))["pace"]["until"].as_u64();
+        due.extend(next_event.map(Dur).filter(|&next| next < LENGTH && checked.insert(next)));
         let stage = stage_at(&mut session, t);
         for packet in &packets_at(&mut session, t) {
             traffic.assert_has_packet(packet, t);

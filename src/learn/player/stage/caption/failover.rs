@@ -1,8 +1,14 @@
 //! The sentence for each step of a failover that is under way.
 
-use crate::base::{Id, tr};
+use std::collections::BTreeSet;
+
+use crate::base::{Dur, Id, tr};
 use crate::learn::player::stage::{Scene, Situation};
-use crate::service::Reason;
+use crate::service::{Cause, Reason, Refusal};
+use crate::trace::HostId;
+
+/// Sentinels normally announce a new master within this time of their election.
+const USUAL_PROMOTION: Dur = Dur::secs(3);
 
 impl Scene<'_> {
     pub(super) fn explain_isolation(&self, master: usize) -> String {
@@ -52,8 +58,7 @@ impl Scene<'_> {
         } else {
             tr!(
                 self.lang,
-                "{candidate} asks the other sentinels for votes, now that the quorum agrees on \
-                 ODOWN.",
+                "{candidate} asks the other sentinels for votes, because a quorum agrees (ODOWN).",
                 "{candidate} 判定它客观下线（ODOWN），开始拉票。"
             )
         };
@@ -61,7 +66,9 @@ impl Scene<'_> {
     }
 
     pub(super) fn explain_promotion(&self, victim: usize, leader: usize) -> String {
-        if let Some(promoted) = self.unannounced_master() {
+        let asked = self.latest_request_about(victim);
+        let is_late = asked.is_some_and(|asked| asked.at < self.ago(USUAL_PROMOTION));
+        if let Some(promoted) = self.unannounced_master().filter(|_| is_late) {
             return tr!(
                 self.lang,
                 "{promoted} has been promoted, but no sentinel in reach sends clients there yet.",
@@ -88,11 +95,33 @@ impl Scene<'_> {
     pub(super) fn explain_victory(&self, victim: usize, winner: usize) -> String {
         let victim = self.name(victim);
         let winner = self.name(winner);
+        if let Some(masters) = self.last_to_refuse() {
+            let masters = self.listed(&masters);
+            return tr!(
+                self.lang,
+                "{winner} is now the master, and tells {masters}, which ends the CLUSTERDOWN.",
+                "{winner} 成为主节点并通知 {masters}，CLUSTERDOWN 随之解除。"
+            );
+        }
         tr!(
             self.lang,
             "{winner} is now the master in place of {victim}.",
             "{winner} 接替 {victim}，成为主节点。"
         )
+    }
+
+    /// Returns the masters that end the outage as they hear of a promotion, unless something else
+    /// is wrong. They hear of it within a moment, so the sentence names all of them throughout.
+    pub(super) fn last_to_refuse(&self) -> Option<BTreeSet<HostId>> {
+        let Situation::Won { victim, .. } = self.situation() else { return None };
+        let failover = self.failover()?;
+        let promoted = failover.last_phase_end();
+        let outage = self.account.outage_of(HostId::new(victim), failover.began, promoted)?;
+        let is_refusal = |cause: &Cause| cause.reason == Reason::Refuses(Refusal::ClusterDown);
+        let late = outage.causes.iter().filter(|(it, span)| is_refusal(it) && span.to >= promoted);
+        let masters = BTreeSet::from_iter(late.map(|(cause, _)| cause.master));
+        let is_covered = |cause: &Cause| is_refusal(cause) && masters.contains(&cause.master);
+        (!masters.is_empty() && self.service.causes.iter().all(is_covered)).then_some(masters)
     }
 
     pub(super) fn explain_failure(&self, master: usize) -> String {

@@ -1,6 +1,6 @@
 //! What to watch for in each step of a failover.
 
-use crate::base::localized;
+use crate::base::{Dur, localized};
 use crate::learn::player::stage::{Scene, Situation};
 
 impl Scene<'_> {
@@ -30,25 +30,29 @@ impl Scene<'_> {
                 "Watch its replica wait a moment before it asks for votes.",
                 "注意看：从节点要等片刻才请求投票。",
             ),
-            Situation::Voting { .. } if self.vote_in_progress().is_some() => localized(
+            Situation::Voting { .. } if self.is_cluster() && self.is_decided_soon() => localized(
                 "Watch in slow motion: this really takes milliseconds.",
                 "注意看：这是慢动作，实际只要几毫秒。",
             ),
             Situation::Voting { .. } => {
                 localized("Watch for a majority.", "注意看：票数必须过半。")
             }
-            Situation::Promoting { .. } if self.unannounced_master().is_some() => localized(
-                "Watch the leader check, and announce it.",
-                "注意看：领头哨兵确认后才会通告。",
+            Situation::Promoting { .. } => localized(
+                "Watch it pick a replica, promote it, and announce it.",
+                "注意看：它要挑一个从节点，提升它，再通告出去。",
             ),
-            Situation::Promoting { .. } => {
-                localized("Watch it pick a replica.", "注意看：它要挑一个从节点。")
-            }
-            Situation::Won { .. } if self.service.cut_pairs.is_empty() => {
-                localized("Watch the clients find the new master.", "注意看：客户端还得找到它。")
+            Situation::Won { .. } => {
+                localized("Watch the clients find it.", "注意看：客户端还要找到它。")
             }
             _ => return None,
         };
         Some(hint.get(self.lang).into())
+    }
+
+    /// Whether the election that is under way is won within a second.
+    fn is_decided_soon(&self) -> bool {
+        let promotion = self.story().and_then(|story| story.attempt.promotion);
+        let asked = promotion.and_then(|it| it.milestones.asked).filter(|at| *at <= self.now());
+        promotion.zip(asked).is_some_and(|(it, asked)| it.at < asked + Dur::secs(1))
     }
 }

@@ -108,7 +108,8 @@ impl Scene<'_> {
     fn state(&self) -> Option<String> {
         let sentence = self.explanation()?;
         let is_complete =
-            matches!(self.situation(), Situation::Unserved | Situation::NoMajority(_));
+            matches!(self.situation(), Situation::Unserved | Situation::NoMajority(_))
+                || self.last_to_refuse().is_some();
         match self.describe_causes(self.situation().victim()) {
             Some(causes) if !is_complete && self.unannounced_master().is_none() => {
                 let clause = sentence.trim_end_matches(['.', '。']);

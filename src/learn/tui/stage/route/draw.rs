@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use ratatui::layout::{Position, Rect};
 
-use super::{Board, Route, ink, junction, may_share_cells};
-use crate::learn::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
+use super::{Board, Route, cell_at, ink, junction, may_share_cells};
+use crate::learn::player::stage::{Arrow, ArrowKind};
 use crate::learn::tui::stage::{StageCanvas, columns};
 
 /// See [`junction`].
@@ -13,8 +13,8 @@ const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";
 const DASHED: &str = "╌╎╌╰╎╎╭├╌╯╌┴╮┤┬┼";
 
 impl Board {
-    /// Draws the arrows, and returns the areas of their labels.
-    pub fn draw(&self, arrows: &[Arrow], canvas: &mut StageCanvas<'_>) -> Vec<Rect> {
+    /// Draws the arrows with their labels.
+    pub fn draw(&self, arrows: &[Arrow], canvas: &mut StageCanvas<'_>) {
         let mut ways: Vec<&Route> = self.routes.iter().collect();
         ways.sort_by_key(|way| {
             let arrow = &arrows[way.arrow];
@@ -25,22 +25,17 @@ impl Board {
             for way in kin {
                 self.draw_line(arrows, way, canvas);
             }
-            for way in kin {
+            for way in kin.iter().filter(|way| arrows[way.arrow].kind != ArrowKind::Heartbeat) {
                 let arrow = &arrows[way.arrow];
                 let Some(end) = way.cells.last() else { continue };
                 let head = if arrow.broken { '╳' } else { way.head.head() };
                 canvas.sign(end.x, end.y, head, ink(arrow));
             }
         }
-        self.draw_labels(arrows, &ways, canvas)
+        self.draw_labels(arrows, &ways, canvas);
     }
 
-    fn draw_labels(
-        &self,
-        arrows: &[Arrow],
-        ways: &[&Route],
-        canvas: &mut StageCanvas<'_>,
-    ) -> Vec<Rect> {
+    fn draw_labels(&self, arrows: &[Arrow], ways: &[&Route], canvas: &mut StageCanvas<'_>) {
         let mut labels: Vec<(Rect, &Route)> = Vec::new();
         for way in ways.iter().rev() {
             let arrow = &arrows[way.arrow];
@@ -59,24 +54,18 @@ impl Board {
                 labels.push((area, way));
             }
         }
-        labels.into_iter().map(|(area, _)| area).collect()
     }
 
     /// Draws the line of an arrow, and the dot that travels along it.
     fn draw_line(&self, arrows: &[Arrow], way: &Route, canvas: &mut StageCanvas<'_>) {
         let arrow = &arrows[way.arrow];
-        let dot = arrow.way.map(|done| done as usize * way.cells.len() / FULL_LENGTH as usize);
-        for (index, &at) in way.cells.iter().enumerate() {
+        let dot = arrow.way.map(|done| cell_at(&way.cells, done));
+        for &at in &way.cells {
             let passing = self.cell(at).arrows.iter();
             let kin = passing.filter(|(other, _)| may_share_cells(arrow, &arrows[*other]));
             let arms = kin.fold(0, |all, (_, arms)| all | arms);
             let line = junction(arms, if arrow.broken { DASHED } else { LIGHT });
-            let sign = match line {
-                _ if dot == Some(index) && arrow.kind == ArrowKind::Message => '●',
-                '─' if dot == Some(index) => '•',
-                '│' if dot == Some(index) && way.cells.len() > 2 => '•',
-                line => line,
-            };
+            let sign = if dot == Some(at) { '●' } else { line };
             if !self.is_wall(at) {
                 canvas.sign(at.x, at.y, sign, ink(arrow));
             }
@@ -118,9 +107,7 @@ impl Board {
     fn may_cover(&self, arrows: &[Arrow], kind: ArrowKind, at: Position) -> bool {
         let ends_here =
             |way: &Route| way.cells.first() == Some(&at) || way.cells.last() == Some(&at);
-        self.area.contains(at)
-            && !self.cell(at).is_box
-            && !self.is_wall(at)
+        self.is_open(at)
             && !self.routes.iter().any(|way| arrows[way.arrow].kind >= kind && ends_here(way))
     }
 }

@@ -1,4 +1,4 @@
-//! The board on which arrows run between the boxes. `search` finds their ways, `memory` keeps them,
+//! The board on which arrows run between the cards. `search` finds their ways, `memory` keeps them,
 //! and `draw` draws them.
 
 mod draw;
@@ -8,7 +8,7 @@ mod search;
 use ratatui::layout::{Position, Rect};
 
 use super::cast::HostArea;
-use crate::learn::player::stage::{Arrow, ArrowKind};
+use crate::learn::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
 use crate::learn::tui::theme::Ink;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,6 +70,7 @@ struct Route {
 pub(super) struct Ground {
     pub area: Rect,
     pub places: Vec<HostArea>,
+    pub titles: Vec<Rect>,
     pub wall: Vec<Position>,
 }
 
@@ -85,7 +86,8 @@ impl Board {
         let area = ground.area;
         let cells = vec![BoardCell::default(); area.area() as usize];
         let mut board = Board { area, cells, routes: Vec::new() };
-        for at in ground.places.iter().flat_map(|place| place.area.intersection(area).positions()) {
+        let boxes = ground.places.iter().map(|place| &place.area).chain(&ground.titles);
+        for at in boxes.flat_map(|it| it.intersection(area).positions()) {
             board.cell_mut(at).is_box = true;
         }
         for &at in &ground.wall {
@@ -124,19 +126,28 @@ impl Board {
         self.cell(at).is_wall
     }
 
-    /// Whether a cell is on the board, and has no box, wall or arrow.
+    /// Whether a cell is on the board, and has no box or wall.
+    pub fn is_open(&self, at: Position) -> bool {
+        self.area.contains(at) && !self.cell(at).is_box && !self.is_wall(at)
+    }
+
+    /// Whether a cell is open, and has no arrow.
     pub fn is_free(&self, at: Position) -> bool {
-        let is_empty = |cell: &BoardCell| !cell.is_box && !cell.is_wall && cell.arrows.is_empty();
-        self.area.contains(at) && is_empty(self.cell(at))
+        self.is_open(at) && self.cell(at).arrows.is_empty()
     }
 
     pub fn wall(&self) -> impl Iterator<Item = Position> {
         self.area.positions().filter(|at| self.is_wall(*at))
     }
 
-    pub fn has_route(&self, arrow: usize) -> bool {
-        self.routes.iter().any(|way| way.arrow == arrow)
+    pub fn way_of(&self, arrow: usize) -> Option<&[Position]> {
+        self.routes.iter().find(|way| way.arrow == arrow).map(|way| &way.cells[..])
     }
+}
+
+/// Returns the cell that a message has reached after a fraction of [`FULL_LENGTH`].
+pub(super) fn cell_at(cells: &[Position], way: u32) -> Position {
+    cells[(way as usize * cells.len() / FULL_LENGTH as usize).min(cells.len() - 1)]
 }
 
 /// Returns the sign for a cell with lines in the directions of `arms`. `signs` has one for each

@@ -10,7 +10,7 @@ use std::ops::Range;
 use ratatui::layout::{Position, Rect};
 
 use super::{Board, Ground, Heading, Route, may_share_cells};
-use crate::learn::player::stage::{Arrow, ArrowKind};
+use crate::learn::player::stage::Arrow;
 
 // The costs of a way.
 const COLUMN_COST: u32 = 4;
@@ -264,24 +264,25 @@ impl Board {
 
 /// Returns the cells of the border of `host` that an arrow to or from `partner` may use.
 fn border_ports(arrow: &Arrow, host: Rect, partner: Rect) -> Vec<Port> {
-    let corner = u16::from(host.height > 1);
-    let middle = host.x + host.width / 2;
-    // Links use the middle of a box, so a message keeps to the side that faces its partner.
-    let aside = if arrow.kind > ArrowKind::Replication { host.width / 6 * corner } else { 0 };
-    let middle = if partner.right() <= host.x { middle - aside } else { middle + aside };
+    // A way keeps to the side that faces its partner, or to the columns that both have.
+    let (left, right) = (host.x.max(partner.x), host.right().min(partner.right()));
+    let middle = if left < right {
+        left.midpoint(right)
+    } else if partner.x < host.x {
+        host.x + host.width / 3
+    } else {
+        host.right() - host.width / 3
+    };
     let mut edges = Vec::new();
-    for x in host.x + corner..host.right() - corner {
+    for x in host.x..host.right() {
         let cost = u32::from(x.abs_diff(middle)) * OFF_CENTRE_COST;
-        // The lane above the first row belongs to the clients.
-        if arrow.kind != ArrowKind::Replication || host.y != partner.y {
-            edges.push(Port { at: Position { x, y: host.y }, away: Heading::Up, cost });
-        }
+        edges.push(Port { at: Position { x, y: host.y }, away: Heading::Up, cost });
         edges.push(Port { at: Position { x, y: host.bottom() - 1 }, away: Heading::Down, cost });
     }
     let y = host.y + (host.height - 1) / 2;
-    let mut cost = u32::from(host.width / 2 * corner) * OFF_CENTRE_COST;
+    let mut cost = u32::from(host.width / 2) * OFF_CENTRE_COST;
     // Between two boxes side by side, there is no room for a label.
-    if !arrow.label.is_empty() && host.height > 1 {
+    if !arrow.label.is_empty() {
         cost += FOREIGN_END_COST;
     }
     edges.push(Port { at: Position { x: host.x, y }, away: Heading::Left, cost });

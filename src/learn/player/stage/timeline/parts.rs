@@ -1,0 +1,140 @@
+//! The parts of a [`TimeFigure`]. Positions are columns of text to the right of the lanes' names.
+
+use serde::{Deserialize, Serialize};
+
+use crate::learn::player::panels::Ink;
+use crate::learn::player::stage::{Phrase, Span};
+use crate::support::report::wrap::width;
+
+/// The room for a figure.
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(crate) struct FigureRoom {
+    pub columns: u16,
+    /// With fewer lanes than nodes, some nodes share one.
+    pub lanes: usize,
+}
+
+impl Default for FigureRoom {
+    fn default() -> FigureRoom {
+        FigureRoom { columns: 100, lanes: 9 }
+    }
+}
+
+/// A failover with a column for each phase, or the writes on a true scale.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct TimeFigure {
+    pub name: String,
+    pub title: Option<Phrase>,
+    /// The count that decides the present phase, or else the number of lost writes.
+    pub tally: Option<Phrase>,
+    pub is_tally_lit: bool,
+    /// If the run has had several failovers, the index of this one and their number.
+    pub choice: Option<(usize, usize)>,
+    /// The columns for the names of the lanes, and for everything to their right.
+    pub gutter: u16,
+    pub width: u16,
+    /// What the bar and the headings of the phases are called in the gutter.
+    pub scale_names: [String; 2],
+    /// Empty in the figure of the writes.
+    pub phases: Vec<PhaseColumn>,
+    /// Times and faults. Empty in the figure of a failover.
+    pub ticks: Vec<Tick>,
+    pub lanes: Vec<Lane>,
+    pub messages: Vec<LaneMessage>,
+    /// `None` once the failover is over.
+    pub now: Option<u16>,
+    /// Why the failover does not come.
+    pub missing: Option<String>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PhaseColumn {
+    pub from: u16,
+    pub to: u16,
+    /// With its number, such as "1 silence".
+    pub name: String,
+    /// The duration so far. Empty if the phase has not begun.
+    pub took: String,
+    /// What ends the phase, if that fits. Otherwise empty.
+    pub rule: String,
+    /// Its columns and its label in the bar that has the true proportions.
+    pub true_from: u16,
+    pub true_to: u16,
+    pub true_label: String,
+    pub is_current: bool,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Tick {
+    pub x: u16,
+    pub label: Span,
+}
+
+/// A host, or several of one kind.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Lane {
+    /// The name, and then the role.
+    pub name: [Span; 2],
+    pub spans: Vec<LaneSpan>,
+    pub lit: bool,
+}
+
+/// An event, and the line that follows it.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct LaneSpan {
+    pub from: u16,
+    /// The end of the line. The label may go beyond it, but never reaches the next span.
+    pub to: u16,
+    pub label: Span,
+    /// Whether the label is drawn like the card of a master.
+    pub is_solid: bool,
+    pub line: LaneLine,
+}
+
+/// The state of a host between two events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct LaneLine {
+    pub ink: Ink,
+    /// Whether the host itself is harmed.
+    pub is_heavy: bool,
+}
+
+/// A message that has arrived. Its ends are indices of lanes.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct LaneMessage {
+    pub x: u16,
+    pub from: usize,
+    pub to: usize,
+    pub label: Span,
+}
+
+impl LaneLine {
+    pub const IDLE: LaneLine = LaneLine::thin(Ink::Faint);
+    pub const HARM: LaneLine = LaneLine { ink: Ink::Bad, is_heavy: true };
+
+    pub const fn thin(ink: Ink) -> LaneLine {
+        LaneLine { ink, is_heavy: false }
+    }
+}
+
+impl TimeFigure {
+    pub fn is_pointed_at(&self) -> bool {
+        let has_lit_phase = self.phases.iter().any(|phase| phase.lit);
+        self.lit || self.is_tally_lit || has_lit_phase || self.lanes.iter().any(|lane| lane.lit)
+    }
+}
+
+pub(super) fn columns(text: &str) -> u16 {
+    width(text).min(usize::from(u16::MAX)) as u16
+}
+
+/// Returns the first of these texts that fits into `room` columns, or else nothing.
+pub(super) fn first_fitting(forms: impl IntoIterator<Item = String>, room: u16) -> String {
+    forms.into_iter().find(|form| columns(form) <= room).unwrap_or_default()
+}

@@ -1,0 +1,290 @@
+//! The failovers that a figure can show, and the phases of each.
+
+use std::borrow::Cow;
+
+use super::marks::{Mark, Message, WAIT};
+use crate::base::{Dur, Id, Localized, SimTime, localized};
+use crate::learn::player::failovers::{self, drawn_phases, outage_of};
+use crate::learn::player::stage::pace::FIRST_WRITE_FORESEEN;
+use crate::learn::player::stage::{Cue, Scene, successor};
+use crate::service::{MIN_OUTAGE, Span};
+use crate::trace::HostId;
+use crate::trace::phase::{Milestones, Phase};
+use crate::world::probe::view::Role;
+
+/// The phases of an automatic failover whose first election succeeds.
+const CLUSTER_PHASES: [Phase; 4] =
+    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
+const SENTINEL_PHASES: [Phase; 4] =
+    [Phase::Silence, Phase::Agreement, Phase::Votes, Phase::Promotion];
+/// The part of an outage that follows the promotion, or in which a failover has stalled.
+const STILL_DOWN: Localized = localized("still down", "仍不可用");
+
+/// A master that has been replaced, or would have to be.
+#[derive(Clone, Copy)]
+pub(in crate::learn::player::stage) struct Attempt {
+    pub victim: usize,
+    pub began: SimTime,
+    /// It may lie ahead.
+    pub promotion: Option<Promotion>,
+}
+
+#[derive(Clone, Copy)]
+pub(in crate::learn::player::stage) struct Promotion {
+    pub winner: usize,
+    pub at: SimTime,
+    pub milestones: Milestones,
+}
+
+/// A column of the figure. Its ends may lie ahead, and are `None` if they are not known.
+#[derive(Clone, Copy)]
+pub(super) struct Step {
+    /// `None` for [`STILL_DOWN`].
+    pub phase: Option<Phase>,
+    pub from: Option<SimTime>,
+    pub to: Option<SimTime>,
+}
+
+/// One failover, with what is known of its future.
+#[derive(Clone)]
+pub(in crate::learn::player::stage) struct Story {
+    pub attempt: Attempt,
+    /// The other masters or the sentinels, and the victim's replicas, when it began.
+    pub(super) voters: Vec<usize>,
+    pub(super) replicas: Vec<usize>,
+    /// Nodes that have become masters since, and have voted.
+    pub(super) new_voters: Vec<usize>,
+    /// The node that is first to mark the victim FAIL. It may be the replica of any master.
+    pub(super) judge: Option<usize>,
+    pub(super) outage: Option<Span>,
+    pub(super) steps: Vec<Step>,
+    /// The time that clients need to find the new master.
+    pub(super) first_write: Option<Step>,
+    /// In the order of the trace.
+    pub(super) marks: Vec<Mark>,
+    pub messages: Vec<Message>,
+}
+
+impl Attempt {
+    /// A replica that takes over while it is cut off has not failed as a master.
+    fn has_promoted(self, node: usize, since: SimTime) -> bool {
+        self.promotion.is_some_and(|promotion| promotion.winner == node && promotion.at > since)
+    }
+}
+
+impl Step {
+    fn new(phase: Phase, from: Option<SimTime>, to: Option<SimTime>) -> Step {
+        Step { phase: Some(phase), from, to }
+    }
+
+    pub fn name(self, by_sentinels: bool) -> Localized {
+        self.phase.map_or(STILL_DOWN, |phase| failovers::label(phase, by_sentinels))
+    }
+
+    /// Returns `None` if the step has not begun.
+    pub fn length_at(self, now: SimTime) -> Option<Dur> {
+        let from = self.from.filter(|from| *from <= now)?;
+        Some(self.to.map_or(now, |to| to.min(now)).since(from))
+    }
+
+    pub fn is_over_at(self, now: SimTime) -> bool {
+        self.to.is_some_and(|to| to <= now)
+    }
+}
+
+impl Story {
+    /// Whether a node may vote or take over, or gives the verdict.
+    pub fn involves(&self, node: usize) -> bool {
+        [&self.voters, &self.new_voters, &self.replicas].iter().any(|it| it.contains(&node))
+            || self.judge == Some(node)
+    }
+
+    /// Returns `None` if the end is not known.
+    pub fn end(&self) -> Option<SimTime> {
+        self.first_write.as_ref().or(self.steps.last())?.to
+    }
+}
+
+impl Scene<'_> {
+    /// Returns the failovers that have begun, in that order.
+    pub(in crate::learn::player::stage) fn attempts(&self) -> Vec<Attempt> {
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
+            return Vec::new();
+        }
+        let mut attempts = self.successful_attempts();
+        for victim in self.shards().iter().map(|shard| shard.master) {
+            let is_foreseen = attempts.iter().any(|it| it.victim == victim && self.is_open(it));
+            if !is_foreseen
+                && self.needs_replacing(victim)
+                && let Some(open) = self.progress_without_winner(victim)
+                && !attempts.iter().any(|it| it.has_promoted(victim, open.began))
+            {
+                attempts.push(Attempt { victim, began: open.began, promotion: None });
+            }
+        }
+        attempts.sort_by_key(|attempt| (attempt.began, attempt.victim));
+        attempts
+    }
+
+    fn successful_attempts(&self) -> Vec<Attempt> {
+        let horizon = self.horizon();
+        let mut attempts = Vec::new();
+        for known in &self.lanes.failovers {
+            let Some((winner, at)) = known.winner.zip(known.won) else { continue };
+            let [victim, winner] = [known.victim, winner].map(HostId::index);
+            let milestones = self.lanes.milestones(known);
+            let began = milestones.outage_start().or(milestones.suspected).unwrap_or(at);
+            // A command that is yet to come must not show in the phases.
+            let has_begun = milestones.began.unwrap_or(began) <= self.now();
+            if at <= horizon && has_begun && self.is_node(victim) && self.is_node(winner) {
+                let promotion = Some(Promotion { winner, at, milestones });
+                attempts.push(Attempt { victim, began, promotion });
+            }
+        }
+        attempts
+    }
+
+    pub(in crate::learn::player::stage) fn is_open(&self, attempt: &Attempt) -> bool {
+        attempt.promotion.is_none_or(|promotion| promotion.at > self.now())
+    }
+
+    /// Returns the failover that the caption is about.
+    pub(in crate::learn::player::stage) fn story(&self) -> Option<&Story> {
+        self.derived.story.get_or_init(|| Some(self.tell(self.followed_attempt()?))).as_ref()
+    }
+
+    fn followed_attempt(&self) -> Option<Attempt> {
+        let attempts = self.attempts();
+        let victim = self.situation().victim().or(self.failover().map(|it| it.victim));
+        let open = attempts.iter().filter(|attempt| self.is_open(attempt));
+        if let Some(attempt) = open.max_by_key(|attempt| Some(attempt.victim) == victim) {
+            return Some(*attempt);
+        }
+        attempts.into_iter().rfind(|attempt| Some(attempt.victim) == victim)
+    }
+
+    /// Returns the failover that the viewer has chosen, or else the one that the caption is about.
+    pub(super) fn chosen_story(&self, cue: &Cue) -> Option<Cow<'_, Story>> {
+        match cue.failover.and_then(|index| self.attempts().get(index).copied()) {
+            Some(attempt) => Some(Cow::Owned(self.tell(attempt))),
+            None => self.story().map(Cow::Borrowed),
+        }
+    }
+
+    pub(super) fn tell(&self, attempt: Attempt) -> Story {
+        let replicas = self.replicas_of(attempt);
+        let mut voters = self.voters_of(attempt);
+        voters.retain(|voter| !replicas.contains(voter));
+        let mut story = Story {
+            attempt,
+            new_voters: Vec::new(),
+            judge: None,
+            voters,
+            replicas,
+            outage: None,
+            steps: Vec::new(),
+            first_write: None,
+            marks: Vec::new(),
+            messages: Vec::new(),
+        };
+        match attempt.promotion {
+            Some(promotion) => {
+                self.add_explained_steps(&mut story, promotion);
+                let until = story.end().unwrap_or(self.now());
+                self.add_marks(&mut story, until);
+            }
+            None => {
+                self.add_marks(&mut story, self.horizon());
+                story.steps = self.steps_by_marks(&story);
+            }
+        }
+        story
+    }
+
+    fn voters_of(&self, Attempt { victim, began, .. }: Attempt) -> Vec<usize> {
+        let has_vote = |node: usize| {
+            let is_master = self.lanes.at(node, began).role == Role::Master;
+            let owns_slots = self.shard_of(node).is_some() && self.is_cluster();
+            self.is_sentinel(node)
+                || is_master && owns_slots && successor(self.lanes, node, began).is_none()
+        };
+        self.node_hosts().filter(|&node| node != victim && has_vote(node)).collect()
+    }
+
+    fn replicas_of(&self, Attempt { victim, began, promotion }: Attempt) -> Vec<usize> {
+        let winner = promotion.map(|promotion| promotion.winner);
+        let shard = self.shard_of(victim).map_or(&[][..], |shard| &shard.nodes);
+        // Later failovers reverse the roles, and TAKEOVER does so in its first instant.
+        let before = SimTime(began.0.saturating_sub(1));
+        let is_replica = |node: usize| {
+            shard.contains(&node) && self.lanes.at(node, before).role == Role::Replica
+        };
+        let others = self.node_hosts().filter(|&node| node != victim);
+        others.filter(|&node| winner == Some(node) || is_replica(node)).collect()
+    }
+
+    /// Adds the phases that `explain` has, and what follows the promotion.
+    fn add_explained_steps(&self, story: &mut Story, promotion: Promotion) {
+        for time in drawn_phases(&promotion.milestones) {
+            if time.length() > Dur::ZERO {
+                story.steps.push(Step::new(time.phase, Some(time.from), Some(time.to)));
+            }
+        }
+        if story.steps.is_empty() {
+            // TAKEOVER takes no time at all.
+            story.steps.push(Step::new(Phase::Start, Some(promotion.at), Some(promotion.at)));
+        }
+        let victim = HostId::new(story.attempt.victim);
+        story.outage = outage_of(&self.account, victim, &promotion.milestones).map(|it| it.span);
+        let mut served = promotion.at;
+        if let Some(outage) = story.outage {
+            served = served.max(outage.to);
+            if served >= promotion.at + MIN_OUTAGE {
+                let to = outage.is_over.then_some(served);
+                story.steps.push(Step { phase: None, from: Some(promotion.at), to });
+            }
+        }
+        if story.end().is_none() {
+            return;
+        }
+        let foreseen = self.now().max(promotion.at + FIRST_WRITE_FORESEEN).min(self.horizon());
+        let written = promotion.milestones.writable.filter(|at| *at <= foreseen);
+        let is_awaited = self.failover().is_some_and(|it| {
+            it.winner == Some(promotion.winner) && it.current == Some(Phase::FirstWrite)
+        });
+        if is_awaited || written.is_some_and(|at| at > served) {
+            story.first_write = Some(Step::new(Phase::FirstWrite, Some(served), written));
+        }
+    }
+
+    /// Returns the usual phases of a failover that has no promotion in sight, as far as it comes.
+    fn steps_by_marks(&self, story: &Story) -> Vec<Step> {
+        let phases = if self.is_cluster() { CLUSTER_PHASES } else { SENTINEL_PHASES };
+        let mut steps = vec![Step::new(Phase::Silence, Some(story.attempt.began), None)];
+        let mut latest = 0;
+        for phase in &phases[1..] {
+            let is_start =
+                |mark: &&Mark| mark.begins == Some(*phase) && Some(mark.at) >= steps[latest].from;
+            let from = story.marks.iter().find(is_start).map(|mark| mark.at);
+            if from.is_some() {
+                // A phase that has been skipped has no column.
+                steps.truncate(latest + 1);
+                steps[latest].to = from;
+                latest += 1;
+            }
+            steps.push(Step::new(*phase, from, None));
+        }
+        let current = steps[latest];
+        let mut since = story.marks.iter().filter(|mark| Some(mark.at) >= current.from);
+        let has_candidate =
+            since.clone().any(|mark| story.replicas.contains(&mark.host) && mark.sign == WAIT);
+        if let Some(defeat) = since.find(|mark| mark.is_defeat()) {
+            steps.truncate(latest + 1);
+            steps[latest].to = Some(defeat.at);
+            steps.push(Step { phase: None, from: Some(defeat.at), to: None });
+        } else if current.phase == Some(Phase::ElectionDelay) && !has_candidate {
+            steps[latest].phase = None;
+        }
+        steps
+    }
+}

@@ -1,0 +1,274 @@
+//! Draws a failover, or the writes: a title, the phases to scale and stretched, and the lanes.
+
+use std::ops::Range;
+
+use ratatui::layout::Rect;
+use ratatui::style::{Color, Style};
+
+use super::{StageCanvas, columns, fitting};
+use crate::base::{Lang, tr};
+use crate::learn::player::stage::{DURATION_WIDTH, Lane, LaneMessage, PhaseColumn, TimeFigure};
+use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
+
+/// The rows of each part below the title. A part is either whole or absent.
+#[derive(Clone, Copy, Default)]
+pub(super) struct TimeRows {
+    bar: u16,
+    below_bar: u16,
+    /// The names of the phases, or the ticks. Durations that do not fit beside them get a row.
+    headings: u16,
+    durations: u16,
+    rules: u16,
+    lanes: u16,
+    /// Between the lanes, for the messages.
+    gaps: u16,
+    missing: u16,
+}
+
+impl TimeRows {
+    /// Returns the parts that fit into an area, the most useful first.
+    pub fn within(figure: &TimeFigure, width: u16, height: u16) -> TimeRows {
+        let has_phases = u16::from(!figure.phases.is_empty());
+        let is_crowded = figure.phases.iter().any(|phase| !has_room_for_duration(phase));
+        let lanes = figure.lanes.len() as u16;
+        let mut rows = TimeRows::default();
+        let mut free = height.saturating_sub(1);
+        let mut grant = |wanted: u16| {
+            let granted = if wanted <= free { wanted } else { 0 };
+            free -= granted;
+            granted
+        };
+        rows.headings = grant(1);
+        rows.missing = grant(missing_lines(figure, width).len() as u16);
+        let are_lanes_lit = figure.lanes.iter().any(|lane| lane.lit);
+        if are_lanes_lit {
+            rows.lanes = grant(lanes);
+        }
+        rows.bar = grant(has_phases);
+        rows.durations = grant(is_crowded.into());
+        if !are_lanes_lit {
+            rows.lanes = grant(lanes);
+        }
+        if rows.lanes > 0 {
+            rows.gaps = grant(has_phases * lanes);
+            rows.rules = grant(has_phases);
+            rows.below_bar = grant(has_phases * rows.gaps.min(1));
+        }
+        rows
+    }
+
+    pub fn total(self) -> u16 {
+        self.besides_lanes() + self.below_bar + self.rules + self.lanes + self.gaps
+    }
+
+    /// Returns the rows that a plain figure has in addition to its lanes.
+    pub fn besides_lanes(self) -> u16 {
+        1 + self.bar + self.headings + self.durations + self.missing
+    }
+
+    /// Returns the rows without which the figure would not show what the lesson points at.
+    pub fn pointed_at(figure: &TimeFigure, width: u16) -> u16 {
+        let all = TimeRows::within(figure, width, u16::MAX);
+        if figure.lanes.iter().any(|lane| lane.lit) {
+            all.besides_lanes() - all.bar + all.lanes.min(super::layout::LEAST_LANES)
+        } else if figure.lit || figure.phases.iter().any(|phase| phase.lit) {
+            all.besides_lanes()
+        } else {
+            figure.is_tally_lit.into()
+        }
+    }
+}
+
+fn has_room_for_duration(phase: &PhaseColumn) -> bool {
+    columns(&phase.name) + 1 + DURATION_WIDTH < phase.to - phase.from
+}
+
+fn missing_lines(figure: &TimeFigure, width: u16) -> Vec<String> {
+    figure.missing.as_ref().map_or(Vec::new(), |text| wrap(&text.replace('`', ""), width.into()))
+}
+
+pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>, area: Rect) {
+    if area.height == 0 {
+        return;
+    }
+    let rows = TimeRows::within(figure, area.width, area.height);
+    let left = area.x + figure.gutter;
+    draw_title(figure, lang, canvas, area);
+    let mut y = area.y + 1;
+    if rows.bar > 0 {
+        canvas.text(area.x, y, &figure.scale_names[0], Ink::Faint);
+        draw_bar(figure, canvas, left, y);
+        y += 1 + rows.below_bar;
+    }
+    if rows.headings > 0 {
+        canvas.text(area.x, y, &figure.scale_names[1], Ink::Faint);
+        draw_headings(figure, rows, canvas, left, y);
+        y += 1 + rows.durations;
+    }
+    let body = Rect { y, height: rows.rules + rows.gaps + rows.lanes, ..area };
+    let step = 1 + rows.gaps.min(1);
+    let lane_y = |lane: usize| body.y + rows.rules + step * (lane as u16 + 1) - 1;
+    for (index, lane) in figure.lanes.iter().enumerate().take(rows.lanes.into()) {
+        draw_lane(figure, lane, canvas, Rect { y: lane_y(index), ..area });
+    }
+    if rows.gaps > 0 {
+        let placed = |it: &LaneMessage| (left + it.x, lane_y(it.from), lane_y(it.to));
+        for message in &figure.messages {
+            draw_message_line(message, placed(message), canvas);
+        }
+        for message in &figure.messages {
+            label_message(message, placed(message), canvas, left..area.right());
+        }
+    }
+    for (index, phase) in figure.phases.iter().enumerate() {
+        let column = Rect { x: left + phase.from, width: phase.to - phase.from, ..body };
+        if rows.rules > 0 {
+            canvas.text(column.x, body.y, &phase.rule, Ink::Faint);
+        }
+        if index % 2 == 0 {
+            canvas.shade(column);
+        }
+    }
+    let missing = missing_lines(figure, area.width);
+    for (y, line) in (body.bottom()..body.bottom() + rows.missing).zip(missing) {
+        canvas.text(area.x, y, &line, Ink::Warn);
+    }
+    for y in (area.y..area.y + rows.total()).filter(|_| figure.lit) {
+        canvas.mark_margin(area, y);
+    }
+}
+
+/// The choice among several failovers and the tally stand at the right end of the title.
+fn draw_title(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>, mut row: Rect) {
+    if let Some((index, count)) = figure.choice {
+        let text = tr!(lang, " {} of {count}", " 第 {} 次，共 {count} 次", index + 1);
+        row.width = row.width.saturating_sub(columns(&text) + 3);
+        let x = canvas.text(row.right() + 1, row.y, "^O", Ink::Accent);
+        canvas.text(x, row.y, &text, Ink::Text);
+    }
+    if let Some(tally) = &figure.tally {
+        let room = row.width.saturating_sub(columns(&figure.name) + 2);
+        let title = figure.title.as_ref().map_or(0, |title| columns(&title.forms[0]) + 1);
+        let shortest = tally.forms.last().map(String::as_str).filter(|text| columns(text) <= room);
+        if let Some(text) = fitting(tally, room.saturating_sub(title)).or(shortest) {
+            row.width -= columns(text) + 1;
+            canvas.label(row.right() + 1, row.y, text, tally.ink, figure.is_tally_lit);
+        }
+    }
+    canvas.title(row, &figure.name, figure.title.as_ref(), figure.lit);
+}
+
+/// Returns the style of a phase in the bar. Where columns have no shade, its heading has it, too.
+fn phase_style(phase: &PhaseColumn, index: usize, canvas: &StageCanvas<'_>) -> Style {
+    if phase.lit { canvas.theme.solid(Ink::Voice) } else { canvas.theme.bar(index) }
+}
+
+fn heading_style(phase: &PhaseColumn, index: usize, canvas: &StageCanvas<'_>) -> Style {
+    let ground = if index.is_multiple_of(2) { canvas.theme.panel() } else { Color::Reset };
+    if phase.took.is_empty() && !phase.lit {
+        canvas.theme.style(Ink::Faint).bg(ground)
+    } else if phase.lit || canvas.theme.panel() == Color::Reset {
+        phase_style(phase, index, canvas)
+    } else {
+        Style::new().bg(ground)
+    }
+}
+
+fn draw_bar(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, left: u16, y: u16) {
+    for (index, phase) in figure.phases.iter().enumerate() {
+        let style = phase_style(phase, index, canvas);
+        let area = Rect::new(left + phase.true_from, y, phase.true_to - phase.true_from, 1);
+        canvas.fill(area, ' ', style);
+        canvas.styled(area.x, y, &phase.true_label, style);
+    }
+}
+
+fn draw_headings(
+    figure: &TimeFigure,
+    rows: TimeRows,
+    canvas: &mut StageCanvas<'_>,
+    left: u16,
+    y: u16,
+) {
+    for tick in &figure.ticks {
+        canvas.text(left + tick.x, y, &tick.label.text, tick.label.ink);
+    }
+    for (index, phase) in figure.phases.iter().enumerate() {
+        let style = heading_style(phase, index, canvas);
+        let area = Rect::new(left + phase.from, y, phase.to - phase.from, 1 + rows.durations);
+        canvas.fill(area, ' ', style);
+        let end = canvas.styled(area.x, y, &phase.name, style.bold());
+        if rows.durations > 0 {
+            canvas.styled(area.x, y + 1, &phase.took, style);
+        } else if end + columns(&phase.took) < area.right() {
+            canvas.styled(end + 1, y, &phase.took, style);
+        }
+        // The present phase fills up like a progress bar.
+        if let Some(now) = figure.now.filter(|_| phase.is_current && !phase.lit) {
+            let passed = Rect { width: (now + 1).saturating_sub(phase.from), ..area };
+            canvas.buffer.set_style(passed.intersection(area), canvas.theme.progress());
+        }
+    }
+}
+
+fn draw_lane(figure: &TimeFigure, lane: &Lane, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let [name, role] = &lane.name;
+    let end = canvas.styled(row.x, row.y, &name.text, canvas.theme.style(name.ink).bold());
+    canvas.text(end + 1, row.y, &role.text, role.ink);
+    let left = row.x + figure.gutter;
+    for span in &lane.spans {
+        let (text, ink) = (&span.label.text, span.label.ink);
+        let mut x = left + span.from;
+        if span.is_solid {
+            x = canvas.styled(x, row.y, &format!("{text} "), canvas.theme.solid(ink).bold());
+        } else if !text.is_empty() {
+            x = canvas.styled(x, row.y, text, canvas.theme.style(ink).not_bold()) + 1;
+        }
+        let line = Rect::new(x, row.y, (left + span.to).saturating_sub(x), 1);
+        let style = canvas.theme.style(span.line.ink).not_underlined().not_bold();
+        if span.line.is_heavy {
+            canvas.fill(line, '━', style);
+        } else {
+            canvas.fill(line, '─', style.dim());
+        }
+    }
+    if lane.lit {
+        canvas.mark_margin(row, row.y);
+    }
+}
+
+/// Returns the row beside the receiver's lane in which a message has its head.
+fn head_row(from: u16, to: u16) -> u16 {
+    if from < to { to - 1 } else { to + 1 }
+}
+
+fn draw_message_line(
+    message: &LaneMessage,
+    (x, from, to): (u16, u16, u16),
+    canvas: &mut StageCanvas<'_>,
+) {
+    for y in (from.min(to) + 1..from.max(to)).step_by(2) {
+        if y == head_row(from, to) {
+            canvas.sign(x, y, if from < to { '↓' } else { '↑' }, message.label.ink);
+        } else if canvas.is_blank(Rect::new(x, y, 1, 1)) {
+            canvas.sign(x, y, '│', message.label.ink);
+        }
+    }
+}
+
+/// Writes a message's label to the right of its head, or else to the left.
+fn label_message(
+    message: &LaneMessage,
+    (x, from, to): (u16, u16, u16),
+    canvas: &mut StageCanvas<'_>,
+    room: Range<u16>,
+) {
+    let width = columns(&message.label.text) + 2;
+    for start in [x + 1, x.saturating_sub(width)] {
+        let area = Rect::new(start, head_row(from, to), width, 1);
+        if start >= room.start && area.right() <= room.end && canvas.is_blank(area) {
+            canvas.text(start + 1, area.y, &message.label.text, message.label.ink);
+            return;
+        }
+    }
+}
