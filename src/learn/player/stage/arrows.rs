@@ -129,9 +129,10 @@ impl Scene<'_> {
         let now = self.now();
         let sent = || story.messages.iter().filter(|it| it.sent <= now && story.involves(it.to));
         let mut shown = Vec::from_iter(sent().filter(|it| it.arrives > now));
-        if shown.is_empty() {
-            let latest = sent().next_back().filter(|it| it.arrives >= self.ago(self.message_time));
-            shown.extend(latest);
+        // A report is known only once it has arrived, so it stays beside the messages it causes.
+        let latest = sent().rfind(|it| (self.ago(self.message_time)..=now).contains(&it.arrives));
+        if let Some(latest) = latest.filter(|it| shown.is_empty() || it.sent == it.arrives) {
+            shown.insert(0, latest);
         }
         shown.into_iter().take(MAX_MESSAGES).map(|it| self.message_arrow(it)).collect()
     }
