@@ -109,11 +109,14 @@ impl Scene<'_> {
     }
 
     fn votes_for(&self, candidate: &str, epoch: u64, count: usize, needed: usize) -> Phrase {
-        let votes = if count == 1 { "vote" } else { "votes" };
+        let votes = match count {
+            1 => tr!(self.lang, "1 vote", "1 票"),
+            _ => tr!(self.lang, "{count} votes", "{count} 票"),
+        };
         let long = tr!(
             self.lang,
-            "{candidate} has {count} {votes} in epoch {epoch}, and needs {needed}",
-            "{candidate} 在纪元 {epoch} 得 {count} 票，需要 {needed} 票"
+            "{candidate} has {votes} in epoch {epoch}, and needs {needed}",
+            "{candidate} 在纪元 {epoch} 得 {votes}，需要 {needed} 票"
         );
         let short = if count < needed {
             tr!(

@@ -145,7 +145,7 @@ fn the_lesson_follows_the_caption_and_not_the_last_command() {
 fn a_rebalance_counts_the_slots_of_all_masters() {
     let story = "start n7; 1; redis-cli --cluster add-node n7 n1; 3; \
                  redis-cli --cluster rebalance n1 --cluster-use-empty-masters; 1";
-    assert_answers(CLUSTER_SANDBOX, story, "n7 now owns 4,096 slots that n1, n2 and n3 had.");
+    assert_answers(CLUSTER_SANDBOX, story, "n7 has taken over 4,096 slots from n1, n2 and n3.");
 }
 
 #[test]

@@ -97,8 +97,8 @@ impl Scene<'_> {
             return tr!("{to} taken {slots}.", "{to} 认领了 {slots}。");
         }
         let from = self.listed(from);
-        let to = self.with_verb(to, "now owns", "now own");
-        tr!("{to} {slots} that {from} had.", "{from} 的 {slots}现在归 {to}。")
+        let to = self.with_verb(to, "has", "have");
+        tr!("{to} taken over {slots} from {from}.", "{from} 的 {slots}现在归 {to}。")
     }
 
     fn describe_forgetting(&self, nodes: &BTreeSet<HostId>, by: &BTreeSet<HostId>) -> String {
