@@ -73,7 +73,7 @@ impl Session {
         })
     }
 
-    /// Returns the frame at `t`. If the page is playing from `since`, a command may stop it earlier.
+    /// Returns the frame at `t`. If the page plays from `since`, a command may stop it earlier.
     fn see(&mut self, since: Option<i64>, t: SimTime, options: ViewOptions) -> Value {
         let branch = self.branch_mut();
         let reached = match since {

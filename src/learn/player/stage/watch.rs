@@ -12,7 +12,7 @@ use crate::trace::sentinel::Kind;
 use crate::world::probe::sentinels::SentinelView;
 
 impl Scene<'_> {
-    /// Returns the orders and questions that follow an election, or else the hellos that bring news.
+    /// Returns the orders and questions that follow an election, or else the hellos with news.
     pub(super) fn sentinel_messages(&self, cue: &Cue) -> Vec<Arrow> {
         let mut views = self.world.sentinel_views();
         views.retain(|view| self.is_responsive(view.host.index()));

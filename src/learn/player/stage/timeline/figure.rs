@@ -137,7 +137,7 @@ impl Scene<'_> {
         layout
     }
 
-    /// Returns what the labels need, the most important first. A wish is granted whole or not at all.
+    /// Returns what the labels need, the most important first. A wish is never granted in part.
     fn wishes(&self, story: &Story, layout: &FailoverLayout<'_>) -> Vec<Vec<Distance>> {
         let headings = |form: usize, has_duration: bool| {
             let mut distances = Vec::new();
@@ -204,7 +204,7 @@ impl Scene<'_> {
         wishes
     }
 
-    /// Returns the forms of an entry's label. On a narrow screen, the longest would crowd the lanes.
+    /// Returns the forms of an entry's label. In a narrow figure, long ones would crowd the lanes.
     fn forms_within(
         &self,
         layout: &FailoverLayout<'_>,

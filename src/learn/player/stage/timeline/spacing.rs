@@ -69,7 +69,7 @@ impl Spacing {
         columns
     }
 
-    /// Puts each stop in the middle of the columns that it may have, and stretches all to the width.
+    /// Puts each stop in the middle of its possible columns, and stretches all to the width.
     pub(super) fn settle(&mut self, width: u16) {
         let earliest = self.earliest();
         let needed = earliest.last().copied().unwrap_or(0).max(1);
