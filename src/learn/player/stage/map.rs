@@ -16,7 +16,7 @@ const WRITE_SHOWN: Dur = Dur::ms(600);
 const MAX_WRITES: usize = 60;
 
 /// On a small screen, fewer slots have no room for a name.
-const NARROW_SHARE: usize = 1024;
+const NARROW_RANGE: u16 = 1024;
 const FEW_RANGES: usize = 8;
 
 /// The first slot that a node is migrating to another.
@@ -190,7 +190,9 @@ impl Scene<'_> {
             let text = format!("{}: {}–{}", self.name(owner), run.first, run.last);
             let label = Phrase::new(text, self.colour(owner)).or(self.name(owner));
             let mark = SlotMark { slot: run.first.midpoint(run.last), label, lit: false };
-            (matters && usize::from(self.node(owner).slots) < NARROW_SHARE).then_some(mark)
+            let mut owned = self.view.slots.iter().filter(|other| other.owner == run.owner);
+            let has_wide_range = owned.any(|it| it.last - it.first >= NARROW_RANGE);
+            (matters && !has_wide_range).then_some(mark)
         })
     }
 
