@@ -59,7 +59,13 @@ impl Scene<'_> {
         if self.is_cluster() {
             let idle = cue.has(&Pointer::Majority) || cue.has(&Pointer::Quorum);
             let needed = majority(self.voting_nodes().len());
-            let rule = idle.then(|| self.votes_needed(needed));
+            let all = self.voting_nodes().len();
+            let text = tr!(
+                self.lang,
+                "majority: {needed} of the {all} masters",
+                "多数派：{all} 个主节点中的 {needed} 个"
+            );
+            let rule = idle.then(|| Phrase::new(text, Ink::Text));
             return Vec::from_iter(
                 self.cluster_votes(needed).or_else(|| self.suspicions(cue, needed)).or(rule),
             );

@@ -200,7 +200,7 @@ fn draw_headings(
         let end = canvas.styled(area.x, y, &phase.name, style.bold());
         if rows.durations > 0 {
             canvas.styled(area.x, y + 1, &phase.took, style);
-        } else if end + columns(&phase.took) < area.right() {
+        } else if end + 1 + columns(&phase.took) < area.right() {
             canvas.styled(end + 1, y, &phase.took, style);
         }
         // The present phase fills up like a progress bar.
