@@ -56,11 +56,16 @@ impl MasterFates {
     }
 }
 
-/// Returns the successful failovers, and the last attempt for each master that was not replaced.
 fn sentinel_recaps(w: &World) -> (Vec<Recap>, Vec<Recap>) {
+    let attempts = sentinel::analyse(&w.trace, &w.names, &w.plan);
+    join_attempts(attempts.into_iter().map(|(_, recap)| recap))
+}
+
+/// Returns the successful failovers, and the last attempt for each master that was not replaced.
+pub(super) fn join_attempts(all: impl Iterator<Item = Recap>) -> (Vec<Recap>, Vec<Recap>) {
     let mut failovers: Vec<Recap> = Vec::new();
     let mut attempts: Vec<Recap> = Vec::new();
-    for (_, mut recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
+    for mut recap in all {
         if let Some(index) = attempts.iter().position(|earlier| earlier.master == recap.master) {
             let earlier = attempts.remove(index);
             if earlier.milestones.began == recap.milestones.began {

@@ -1,5 +1,6 @@
 //! The promotions of a run that is still going on.
 
+use super::fates::join_attempts;
 use super::recap::Recap;
 use super::story::{StoryIndex, TraceStory};
 use super::{anatomy, sentinel};
@@ -36,9 +37,8 @@ impl RunningPromotions {
     }
 
     /// Returns the failovers in which a cluster or sentinels have promoted a replica.
-    pub fn all(&self) -> Vec<&Recap> {
-        let mut recaps = Vec::from_iter(self.attempts.iter().map(|(_, recap)| recap));
-        recaps.retain(|recap| recap.successor.is_some());
+    pub fn all(&self) -> Vec<Recap> {
+        let (mut recaps, _) = join_attempts(self.attempts.iter().map(|(_, recap)| recap.clone()));
         recaps.sort_by_key(|recap| recap.milestones.promoted);
         recaps
     }

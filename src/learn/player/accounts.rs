@@ -203,7 +203,7 @@ impl Accounts {
         let (_, account) = self.counted_service.read(world);
         self.outages = account.outages.iter().map(|outage| outage.span).collect();
         self.takeovers.clear();
-        for mut recap in self.promotions.all().into_iter().cloned() {
+        for mut recap in self.promotions.all() {
             recap.link_to(world, &account);
             self.takeovers.extend(takeover(recap));
         }
