@@ -110,7 +110,7 @@ enum LitPart<'a> {
     Timeline,
     Lanes,
     Tally(&'a Phrase),
-    Phase(&'a PhaseColumn),
+    Phase,
     Exchange(&'a ShownExchange),
 }
 
@@ -137,7 +137,7 @@ fn lit_parts(stage: &StageFrame) -> Vec<LitPart<'_>> {
         parts.extend(figure.lanes.iter().any(|lane| lane.lit).then_some(LitPart::Lanes));
         parts.extend(figure.tally.iter().filter(|_| figure.is_tally_lit).map(LitPart::Tally));
     }
-    parts.extend(followed_phases(stage).filter(|phase| phase.lit).map(LitPart::Phase));
+    parts.extend(followed_phases(stage).find(|phase| phase.lit).map(|_| LitPart::Phase));
     parts.extend(stage.transcript.iter().filter(|exchange| exchange.lit).map(LitPart::Exchange));
     parts
 }
@@ -189,7 +189,10 @@ impl RenderedStage<'_> {
             LitPart::Lanes => self.has_lanes(),
             LitPart::Tally(tally) => self.text.has_phrase(tally),
             LitPart::Link(link) => self.wires.link_between(link.a, link.b).is_some(),
-            LitPart::Phase(phase) => self.has_timeline() && self.text.has(&phase.took),
+            LitPart::Phase => {
+                let mut lit = followed_phases(&self.stage).filter(|phase| phase.lit);
+                self.has_timeline() && lit.all(|phase| self.text.has(&phase.took))
+            }
             LitPart::Exchange(exchange) => {
                 let mut lines = exchange.reply.iter().filter(|line| line.lit);
                 self.text.has(&exchange.command) && lines.all(|line| self.text.has(&line.text))
