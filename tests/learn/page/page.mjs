@@ -302,7 +302,7 @@ step("with reduced motion, nothing moves by itself", async () => {
 step("the guide says why two dead masters are not replaced", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
   assert.match(await text(page, "#guide"), /needs 2 of the 3 masters, but only 1 can vote/);
-  assert.match(await text(page, "#missing"), /^No failover: /);
+  assert.match(await text(page, "#missing"), /^Blocked: /);
   await page.close();
 });
 
@@ -806,7 +806,7 @@ step("the animation in the README plays a failover", async () => {
   };
   assert.match(await wordsAt(1), /kill n1.* to kill a master/);
   assert.doesNotMatch(await wordsAt(1), /took over/);
-  assert.match(await wordsAt(33), /n4 took over from n1/);
+  assert.match(await wordsAt(40), /n4 took over from n1/);
   await page.close();
 });
 
