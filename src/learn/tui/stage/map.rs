@@ -77,13 +77,13 @@ fn draw_bar(stage: &StageFrame, index: usize, canvas: &mut StageCanvas<'_>, bar:
         let y = bar.y + write.slot % bar.height;
         canvas.styled(column(write.slot), y, if write.failed { "×" } else { "•" }, style);
     }
-    for (range, area) in map.ranges.iter().zip(&areas) {
-        let marks = map.marks.iter().map(|mark| column(mark.slot));
-        name_owner(range.fill, &range.owner, canvas, marks.fold(*area, clear_of));
-    }
     for mark in &map.marks {
         let area = Rect { x: column(mark.slot), width: 1, ..bar };
         canvas.fill(area, '│', canvas.theme.style(mark.label.ink));
+    }
+    for (range, area) in map.ranges.iter().zip(&areas) {
+        let marks = map.marks.iter().map(|mark| column(mark.slot));
+        name_owner(range.fill, &range.owner, canvas, marks.fold(*area, clear_of));
     }
 }
 
