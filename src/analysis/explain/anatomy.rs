@@ -13,7 +13,18 @@ use crate::world::{World, plan::Plan};
 /// Returns all failovers since the deployment was formed: the successful ones in chronological
 /// order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
-    let index = StoryIndex::new(trace, names, plan);
+    failovers_until(SimTime(u64::MAX), trace, names, plan)
+}
+
+/// Returns the [`failovers`] as they stood at a time.
+pub(crate) fn failovers_until(
+    time: SimTime,
+    trace: &Trace,
+    names: &Registry,
+    plan: &Plan,
+) -> Vec<Failover> {
+    let mut index = StoryIndex::default();
+    index.read_first(trace.events.partition_point(|e| e.at <= time), trace, names, plan);
     let story = TraceStory::new(trace, names, plan, &index);
     attempted_failovers(story).into_iter().map(|(failover, _)| failover).collect()
 }

@@ -69,6 +69,7 @@ use crate::world::plan::Plan;
 
 pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
+pub(crate) use anatomy::failovers_until;
 pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};

@@ -15,7 +15,7 @@ use crate::world::plan::{Formation, Plan};
 /// all.
 #[derive(Clone, Debug, Default)]
 pub(in crate::analysis::explain) struct StoryIndex {
-    events_read: usize,
+    pub(super) events_read: usize,
     /// For each host, the events in which any node reports something about it.
     pub(super) about: BTreeMap<HostId, Vec<FactId>>,
     /// All events that are not in `about`.
@@ -46,12 +46,17 @@ impl StoryIndex {
 
     /// Adds the events that are new since the last call.
     pub fn read(&mut self, trace: &Trace, names: &Registry, plan: &Plan) {
+        self.read_first(trace.events.len(), trace, names, plan);
+    }
+
+    /// Like [`StoryIndex::read`], as if the trace had only `count` events.
+    pub fn read_first(&mut self, count: usize, trace: &Trace, names: &Registry, plan: &Plan) {
         if self.events_read == 0 {
             for master in first_masters(plan) {
                 self.masters.set(master, true, SimTime::ZERO);
             }
         }
-        for (i, e) in trace.events.iter().enumerate().skip(self.events_read) {
+        for (i, e) in trace.events[..count].iter().enumerate().skip(self.events_read) {
             let id = FactId::new(i);
             match subject(e, names) {
                 Some(host) => self.about.entry(host).or_default().push(id),
@@ -68,7 +73,7 @@ impl StoryIndex {
             }
             self.follow(e, names, plan);
         }
-        self.events_read = trace.events.len();
+        self.events_read = count;
     }
 
     /// Records what an event changes about hosts and links.

@@ -83,13 +83,17 @@ impl<'a> TraceStory<'a> {
         all
     }
 
+    fn indexed_events(self) -> &'a [Event] {
+        &self.trace.events[..self.index.events_read]
+    }
+
     /// Returns the events from `from` up to and including `to`.
     pub fn between(
         self,
         from: SimTime,
         to: SimTime,
     ) -> impl DoubleEndedIterator<Item = (FactId, &'a Event)> + Clone {
-        let events = &self.trace.events;
+        let events = self.indexed_events();
         let at = |id: &FactId| events[id.index()].at;
         let (first, last) = match self.focus {
             Some(focus) => {
@@ -123,7 +127,7 @@ impl<'a> TraceStory<'a> {
     }
 
     pub fn end(self) -> SimTime {
-        self.trace.events.last().map_or(SimTime::ZERO, |e| e.at)
+        self.indexed_events().last().map_or(SimTime::ZERO, |e| e.at)
     }
 
     pub fn owner(self, node: NodeId) -> Option<HostId> {

@@ -6,15 +6,14 @@ use crate::base::{Dur, Lang, SimTime, localized, tr};
 use crate::learn::player::{text::about, words};
 use crate::service::{Account, Span};
 use crate::trace::phase::Phase;
-use crate::trace::{FailoverKind, Level, Trace, text::denied_in};
+use crate::trace::{FailoverKind, text::denied_in};
 use crate::world::time_travel::Timeline;
 
 /// Analyses the failovers of a run up to the current time.
 pub(crate) fn failovers(timeline: &Timeline, lang: Lang) -> Vec<Failover> {
-    let mut trace = Trace::new(Level::Debug);
-    let record = timeline.record();
-    trace.events = record[..record.partition_point(|e| e.at <= timeline.now())].to_vec();
-    lang.scope(|| explain::failovers(&trace, timeline.names(), &timeline.world().plan))
+    let trace = timeline.recorded_trace();
+    let plan = &timeline.world().plan;
+    lang.scope(|| explain::failovers_until(timeline.now(), trace, timeline.names(), plan))
 }
 
 pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
