@@ -133,8 +133,10 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
     for (y, line) in (body.bottom()..body.bottom() + rows.missing).zip(missing) {
         canvas.text(area.x, y, &line, Ink::Warn);
     }
-    for y in (area.y..area.y + rows.total()).filter(|_| figure.lit) {
-        canvas.mark_margin(area, y);
+    if figure.lit {
+        for y in area.y..area.y + rows.total() {
+            canvas.mark_margin(area, y);
+        }
     }
 }
 
@@ -192,6 +194,9 @@ fn draw_headings(
 ) {
     for tick in &figure.ticks {
         canvas.text(left + tick.x, y, &tick.label.text, tick.label.ink);
+        if tick.is_time {
+            canvas.sign(left + tick.x, y, '╷', tick.label.ink);
+        }
     }
     for (index, phase) in figure.phases.iter().enumerate() {
         let style = heading_style(phase, index, canvas);
@@ -204,7 +209,10 @@ fn draw_headings(
             canvas.styled(end + 1, y, &phase.took, style);
         }
         // The present phase fills up like a progress bar.
-        if let Some(now) = figure.now.filter(|_| phase.is_current && !phase.lit) {
+        if phase.is_current
+            && !phase.lit
+            && let Some(now) = figure.now
+        {
             let passed = Rect { width: (now + 1).saturating_sub(phase.from), ..area };
             canvas.buffer.set_style(passed.intersection(area), canvas.theme.progress());
         }

@@ -119,9 +119,8 @@ class TimePlot {
   }
 
   /** @param {TimeFigure["ticks"][0]} tick */
-  tick({ x, label }) {
-    const text = label.text.replace("╷", "").trim();
-    const isTime = label.text.startsWith("╷");
+  tick({ x, isTime, label }) {
+    const text = label.text.trim();
     const d = `M${this.x(x)} ${isTime ? 2 : TICKS_HEIGHT / 2}V${this.height}`;
     const line = shape("path", { class: "tick", d, ...tinted(label.ink) });
     const left = this.x(x) + (isTime ? 4 : -textWidth("▼", this.size) / 2);

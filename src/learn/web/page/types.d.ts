@@ -264,7 +264,7 @@ interface TimeFigure {
   width: number;
   scaleNames: [string, string];
   phases: PhaseColumn[];
-  ticks: { x: number; label: Span }[];
+  ticks: { x: number; isTime: boolean; label: Span }[];
   lanes: Lane[];
   messages: { x: number; from: number; to: number; label: Span }[];
   now: number | null;

@@ -69,8 +69,11 @@ pub(crate) struct PhaseColumn {
 }
 
 #[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Tick {
     pub x: u16,
+    /// Whether it marks a time on the axis rather than a step. Its label then follows a short rule.
+    pub is_time: bool,
     pub label: Span,
 }
 

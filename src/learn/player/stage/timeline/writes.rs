@@ -279,7 +279,7 @@ impl Scene<'_> {
             let runs = self.runs(&writes, &group.hosts, from);
             lane.spans = self.client_spans(&runs, column, now..width);
         }
-        if let Some(lane) = lanes.last_mut().filter(|_| has_outages) {
+        if has_outages && let Some(lane) = lanes.last_mut() {
             lane.spans = self.outage_spans(&outages, column, now..width);
         }
         TimeFigure {
@@ -303,29 +303,26 @@ impl Scene<'_> {
         cue: &Cue,
     ) -> Vec<Tick> {
         let mut ticks: Vec<Tick> = Vec::new();
-        let mut add = |at: SimTime, forms: Vec<String>, ink: Ink| {
+        let mut add = |at: SimTime, forms: Vec<String>, ink: Ink, is_time: bool| {
             let x = column(at);
             let next = ticks.iter().map(|tick| tick.x).filter(|&other| other >= x).min();
             let is_covered =
                 ticks.iter().any(|it| (it.x..=it.x + columns(&it.label.text)).contains(&x));
             let text = first_fitting(forms, next.unwrap_or(width).saturating_sub(x + 1));
             if !is_covered && !text.is_empty() {
-                ticks.push(Tick { x, label: Span::new(text, ink) });
+                ticks.push(Tick { x, is_time, label: Span::new(text, ink) });
             }
         };
         let faults = if cue.is_blind { Vec::new() } else { past_marks(self.world) };
         for mark in faults.iter().rev().filter(|it| self.formed_at() + it.at >= axis.start) {
             let command = mark.text.split(' ').next().unwrap_or_default();
             let forms = vec![format!("▼ {}", mark.text), format!("▼ {command}"), "▼".into()];
-            add(
-                self.formed_at() + mark.at,
-                forms,
-                if mark.is_fault { Ink::Bad } else { Ink::Text },
-            );
+            let ink = if mark.is_fault { Ink::Bad } else { Ink::Text };
+            add(self.formed_at() + mark.at, forms, ink, false);
         }
         for at in (axis.start.0..=axis.end.0).step_by(AXIS_STEP.0 as usize).map(SimTime) {
             let time = format_clock(self.relative(at)).replace(".0", "");
-            add(at, vec![format!("╷{time} ")], Ink::Faint);
+            add(at, vec![format!(" {time} ")], Ink::Faint, true);
         }
         ticks
     }
