@@ -243,13 +243,14 @@ impl<'a> Scene<'a> {
             |name: String, note: String| PartTitle { name, note: Phrase::new(note, Ink::Faint) };
         let mut titles = StageTitles { slots: self.map_title(stage), ..StageTitles::default() };
         if let Some(conf) = self.world.plan.nodes.iter().find_map(|node| node.sentinel.as_ref()) {
-            let quorum = self
-                .quorum()
-                .filter(|_| !cue.is_blind)
-                .map(|it| tr!(self.lang, "quorum {it}", "法定人数 {it}"));
+            let quorum = match self.quorum() {
+                Some(quorum) if !cue.is_blind => {
+                    tr!(self.lang, "quorum {quorum}", "法定人数 {quorum}")
+                }
+                _ => String::new(),
+            };
             let groups = Vec::from_iter(conf.masters.iter().map(|master| master.name.as_str()));
-            titles.sentinels =
-                Some(title(tr!(self.lang, "Sentinels", "哨兵"), quorum.unwrap_or_default()));
+            titles.sentinels = Some(title(tr!(self.lang, "Sentinels", "哨兵"), quorum));
             titles.servers = Some(title(tr!(self.lang, "Servers", "数据节点"), groups.join(" ")));
         }
         titles

@@ -312,7 +312,7 @@ impl Model {
 
     /// Returns the speed that suits the situation, unless the user has chosen one.
     pub(super) fn automatic_speed(&self) -> Option<Speed> {
-        Some(self.picture.as_ref()?.speed).filter(|_| self.speed == REAL_TIME)
+        (self.speed == REAL_TIME).then_some(self.picture.as_ref()?.speed)
     }
 
     /// Returns the pace of the failover that sets the speed, if one does.

@@ -105,8 +105,10 @@ impl Cast {
         for (title, actors) in
             [(&stage.titles.sentinels, &stage.sentinels[..]), (&stage.titles.servers, &[])]
         {
-            if let Some(title) = title.clone().filter(|_| title_rows > 0) {
-                cast.titles.push((title, Rect { height: title_rows, ..row }));
+            if title_rows > 0
+                && let Some(title) = title
+            {
+                cast.titles.push((title.clone(), Rect { height: title_rows, ..row }));
                 row.y += title_rows;
             }
             if !actors.is_empty() {

@@ -135,7 +135,9 @@ fn lit_parts(stage: &StageFrame) -> Vec<LitPart<'_>> {
     if let Some(figure) = &stage.timeline {
         parts.extend(figure.lit.then_some(LitPart::Timeline));
         parts.extend(figure.lanes.iter().any(|lane| lane.lit).then_some(LitPart::Lanes));
-        parts.extend(figure.tally.iter().filter(|_| figure.is_tally_lit).map(LitPart::Tally));
+        if figure.is_tally_lit {
+            parts.extend(figure.tally.iter().map(LitPart::Tally));
+        }
     }
     parts.extend(followed_phases(stage).find(|phase| phase.lit).map(|_| LitPart::Phase));
     parts.extend(stage.transcript.iter().filter(|exchange| exchange.lit).map(LitPart::Exchange));

@@ -53,7 +53,9 @@ fn draw_cell(cell: &LensCell, canvas: &mut StageCanvas<'_>, column: Rect) {
     let row = Rect { height: 1, ..column };
     map::fill(cell.fill, &cell.owner, canvas, row);
     map::name_owner(cell.fill, &cell.owner, canvas, row);
-    if let Some(believed) = cell.believed.as_ref().filter(|_| column.height > 1) {
+    if column.height > 1
+        && let Some(believed) = &cell.believed
+    {
         let text = shorten(&believed.text, row.width.into());
         canvas.text(row.x + (row.width - columns(&text)) / 2, row.y + 1, &text, believed.ink);
         canvas.shade(Rect { y: row.y + 1, ..row });

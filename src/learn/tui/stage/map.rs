@@ -37,8 +37,10 @@ pub(super) fn draw(stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect)
         let is_lit = map.lit && index > 0;
         canvas.label(area.x, bar.y + (height - 1) / 2, &map.title, Ink::Strong, is_lit);
         draw_bar(stage, index, canvas, bar);
-        for y in (bar.y..bar.bottom()).filter(|_| map.lit) {
-            canvas.mark_margin(area, y);
+        if map.lit {
+            for y in bar.y..bar.bottom() {
+                canvas.mark_margin(area, y);
+            }
         }
         bar.y += height;
         if count > 1 {

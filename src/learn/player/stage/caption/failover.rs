@@ -68,7 +68,7 @@ impl Scene<'_> {
     pub(super) fn explain_promotion(&self, victim: usize, leader: usize) -> String {
         let asked = self.latest_request_about(victim);
         let is_late = asked.is_some_and(|asked| asked.at < self.ago(USUAL_PROMOTION));
-        if let Some(promoted) = self.unannounced_master().filter(|_| is_late) {
+        if is_late && let Some(promoted) = self.unannounced_master() {
             return tr!(
                 self.lang,
                 "{promoted} has been promoted, but no sentinel in reach sends clients there yet.",

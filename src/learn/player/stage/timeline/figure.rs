@@ -157,13 +157,11 @@ impl Scene<'_> {
         // The labels of each rank, from their shortest forms to their longest.
         let mut ranks: [Vec<Vec<Distance>>; 4] = Default::default();
         for (lane, group) in layout.groups.iter().enumerate() {
-            if let Some(opening) =
-                self.opening_of(story, group).filter(|_| group.part != Part::Client)
+            let to = layout.stop_of_entry(lane, 0);
+            if to > 0
+                && let Some(opening) = self.opening_of(story, group)
             {
-                let to = layout.stop_of_entry(lane, 0);
-                if to > 0 {
-                    ranks[1].push(vec![Distance { from: 0, to, columns: columns(&opening) + 1 }]);
-                }
+                ranks[1].push(vec![Distance { from: 0, to, columns: columns(&opening) + 1 }]);
             }
             for (index, (entry, from)) in layout.entries[lane].iter().enumerate() {
                 let to = layout.stop_of_entry(lane, index + 1);
@@ -255,7 +253,8 @@ impl Scene<'_> {
         let true_edges = true_edges(&lengths, layout.width);
         let mut phases = Vec::new();
         for (index, &(step, stop)) in layout.steps.iter().enumerate() {
-            let (from, to) = (layout.x(stop), layout.x(layout.after_step(index)));
+            let from = layout.x(stop);
+            let to = layout.x(layout.after_step(index));
             let names = self.step_names(step, index, Some(now));
             let took =
                 lengths.get(index).map_or(String::new(), |length| duration(*length, layout.width));
@@ -359,14 +358,17 @@ impl Scene<'_> {
             if mark.at > self.now() {
                 break;
             }
-            let (from, to) = (layout.x(*stop), end_of_room(index + 1));
+            let from = layout.x(*stop);
+            let to = end_of_room(index + 1);
             let mut forms = self.forms_within(layout, lane, entry, self.now());
             forms.push(mark.sign.into());
             let room = (to - from).saturating_sub(1 + u16::from(mark.is_promotion)).max(1);
             let label = Span::new(first_fitting(forms, room), mark.label.ink);
             // The fault of a few is not the state of a shared lane.
             let is_partial = mark.sign == FAULT && entry.marks.len() < group.hosts.len();
-            line = mark.line.filter(|_| !is_partial).unwrap_or(line);
+            if !is_partial {
+                line = mark.line.unwrap_or(line);
+            }
             spans.push(LaneSpan {
                 from,
                 to: to.min(now).max(from),

@@ -123,7 +123,9 @@ impl Scene<'_> {
                 hosts.extend(few);
             }
         }
-        hosts.extend(story.first_to_begin(Phase::ElectionDelay).filter(|_| lanes >= MANY_LANES));
+        if lanes >= MANY_LANES {
+            hosts.extend(story.first_to_begin(Phase::ElectionDelay));
+        }
         hosts
     }
 
@@ -216,7 +218,9 @@ impl Scene<'_> {
                 ..=MAX_NAMES => self.names(&hosts),
                 _ => tr!(self.lang, "{count}", "{count} 个"),
             };
-            if let Some(plural) = latest.plural.as_ref().filter(|_| count > 1) {
+            if count > 1
+                && let Some(plural) = &latest.plural
+            {
                 forms = vec![plural.clone()];
             }
             // Of a fault, a suspicion, a vote or a promotion, the sign says what it is.

@@ -39,7 +39,7 @@ impl Scene<'_> {
     /// Returns the figure that the cue points at, or else the failover, or else the writes.
     pub fn time_figure(&self, cue: &Cue) -> Option<TimeFigure> {
         let wants_writes = cue.has(&Pointer::Writes) && !cue.pointers.iter().any(is_about_failover);
-        if let Some(story) = self.chosen_story(cue).filter(|_| !wants_writes) {
+        if !wants_writes && let Some(story) = self.chosen_story(cue) {
             return Some(self.failover_figure(&story, cue));
         }
         let is_wanted = cue.has(&Pointer::Writes) || cue.has(&Pointer::Timeline);
