@@ -53,7 +53,7 @@ table! {
     Wait = "wait",
         "A write only counts as acknowledged if WAIT confirms this number of replicas. Otherwise its outcome is unknown.";
     replicas: Option<Spanned<i64>> = "1 to 1000", "required", "Number of replicas.";
-    timeout: Option<Spanned<Time>> = TIME, "1s", "How long the server waits for them.";
+    timeout: Option<Spanned<Time>> = TIME, "1s", "How long the server waits for them. `0s` is no limit.";
 }
 
 words! {

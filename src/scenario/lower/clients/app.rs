@@ -171,6 +171,12 @@ impl Lower {
             let help = tr!("to turn WAIT off, remove `wait`", "要关闭 WAIT，请删除 `wait`");
             return self.reject(replicas.span(), out_of_range("replicas", &range), help);
         }
-        Some((*replicas.get_ref() as u32, table.timeout.as_ref().map_or(Dur::secs(1), timeout)))
+        let time = match &table.timeout {
+            // As in Redis, that is no limit.
+            Some(time) if time.get_ref().0 == Dur::ZERO => Dur::ZERO,
+            Some(time) => timeout(time),
+            None => Dur::secs(1),
+        };
+        Some((*replicas.get_ref() as u32, time))
     }
 }
