@@ -7,6 +7,7 @@ use super::history::{LONG_WAIT, Setback};
 use super::links::LinkId;
 use super::topology::{NO_INDEX, Node};
 use crate::base::NodeTime;
+use crate::trace::client_error;
 
 /// What the command in a lane is waiting for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,12 +61,13 @@ impl Lane {
         Lane { node: NO_INDEX, deadline: NEVER, ..Lane::default() }
     }
 
-    /// Returns what has held up a command that ends now.
-    pub fn setback(&self, outcome: Outcome, now: NodeTime) -> Option<Setback> {
+    /// Returns what has held up a command that ends now, with this error if it has failed.
+    pub fn setback(&self, outcome: Outcome, error: &str, now: NodeTime) -> Option<Setback> {
         let has_waited = now.since(self.began) >= LONG_WAIT;
         match outcome {
             Outcome::Acked => has_waited.then_some(Setback::Waited),
-            _ if self.stage == Activity::WaitSent => Some(Setback::Unconfirmed),
+            _ if error == client_error::TOO_FEW_REPLICAS => Some(Setback::Unconfirmed),
+            _ if has_waited && error == client_error::TIMEOUT => Some(Setback::Waited),
             Outcome::Unknown if has_waited => Some(Setback::Waited),
             Outcome::Unknown | Outcome::Refused => Some(Setback::Failed),
         }

@@ -3,12 +3,14 @@
 
 use super::app::{App, Failure, Redirect, Wake};
 use super::discovery::Discovery;
+use super::history::{LONG_WAIT, Setback};
 use super::lanes::{Activity, Lane, LaneId, NEVER};
 use super::library::{Backoff, OnBusy, OnFailure, OnMoved};
 use super::links::Expected;
 use super::topology::NO_INDEX;
 use super::{Outcome, history, redirect_target};
 use crate::base::Dur;
+use crate::base::NodeTime;
 use crate::redis::request::request;
 use crate::redis::{Cx, Message};
 use crate::resp::Value;
@@ -305,7 +307,7 @@ impl App {
         let lane = &self.lanes[id];
         let Lane { key, version, node, slot, began, .. } = *lane;
         let ok = outcome == Outcome::Acked;
-        let setback = lane.setback(outcome, cx.now);
+        let setback = lane.setback(outcome, text, cx.now);
         if ok && self.spec.reads > 0 {
             self.history.record_ack_time(key, version, cx.now);
         }
@@ -319,6 +321,13 @@ impl App {
         }
         let group = self.outage_group(slot);
         if let Some(setback) = setback {
+            // WAIT explains only its own time, and not that for which the command hung before.
+            if let (Setback::Unconfirmed, Some((_, limit))) = (setback, self.spec.wait)
+                && cx.now.since(began) >= limit + LONG_WAIT
+            {
+                let asked = NodeTime(cx.now.0 - limit.0);
+                self.history.outages.record_setback(group, Setback::Waited, began, asked);
+            }
             self.history.outages.record_setback(group, setback, began, cx.now);
         }
         let has_changed = self.history.outages.record_availability(group, ok, cx.now);

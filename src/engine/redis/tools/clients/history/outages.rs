@@ -52,7 +52,9 @@ impl Outage {
     fn note_setback(&mut self, setback: Setback, began: NodeTime, now: NodeTime) {
         let began = began.max(self.last_ok.unwrap_or(began));
         let from = self.struggle.map_or(began, |struggle| struggle.from);
-        let previous = std::mem::replace(&mut self.last_setback_at, now).max(from);
+        let previous = self.last_setback_at.max(from);
+        let now = now.max(previous);
+        self.last_setback_at = now;
         // Any client needs one more command to find out that its map is outdated, so the idle time
         // before the last one does not count.
         let to = previous + now.since(began.max(previous));
