@@ -122,7 +122,7 @@ invariants! {
         "Valkey 集群中不会有两个节点互相跟随。"
     OneLeader Always "one-leader-per-epoch" "No two sentinels lead a failover of the same master in the same epoch."
         "同一个纪元内，不会有两个哨兵主持同一个主节点的故障转移。"
-    ChosenHasData Always "chosen-has-data" "A replica that a sentinel selects for promotion has been in sync with a master since its start."
+    ChosenHasData Always "chosen-has-data" "A replica that a sentinel selects for promotion has been in sync with a master since its start, or has loaded its append-only file."
         "被哨兵选中提升的从节点，启动后一定与主节点同步过。"
     LossesExplained Always "losses-explained" "Every acknowledged write that is lost has one of the documented causes."
         "每一次丢失的已确认写入都有文档中列出的原因。"

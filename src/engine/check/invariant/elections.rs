@@ -25,6 +25,7 @@ pub(super) struct ElectionHistory {
     pub may_miss_votes: bool,
     last: Option<ElectionStart>,
     before_last: Option<ElectionStart>,
+    last_vote_at: Option<SimTime>,
     /// Replicas whose latest election was part of a manual failover.
     manual_candidates: BTreeSet<HostId>,
     /// The failover kind of the election that was just won. Cleared by the winner's promotion,
@@ -38,6 +39,8 @@ pub(super) struct ElectionHistory {
 struct ElectionStart {
     at: SimTime,
     candidate: HostId,
+    /// When the last vote before it was cast.
+    earlier_vote: Option<SimTime>,
 }
 
 /// A master's vote in a failover election.
@@ -85,6 +88,7 @@ impl Monitor {
             }
             return;
         };
+        self.elections.last_vote_at = Some(e.at);
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_master_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         let vote = CastVote { to, is_master_down };
@@ -102,14 +106,17 @@ impl Monitor {
         let earlier = self.elections.before_last;
         let last = self.elections.last;
         self.elections.before_last = last;
-        self.elections.last = Some(ElectionStart { at: e.at, candidate: e.host });
+        let earlier_vote = self.elections.last_vote_at;
+        self.elections.last = Some(ElectionStart { at: e.at, candidate: e.host, earlier_vote });
         let Some(lost) = last.filter(|last| last.candidate == e.host) else { return };
         let Some(bus) = w.bus(e.host) else { return };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
         // A master that has voted refuses other replicas of the same master for two node timeouts.
         let had_rival = earlier.is_some_and(|rival| lost.at <= rival.at + timeout + timeout);
+        // The same holds after a vote that came too late for the election before.
+        let had_late_vote = lost.earlier_vote.is_some_and(|at| lost.at <= at + timeout + timeout);
         let was_calm = self.last_disturbance(w, e.at, timeout) + timeout <= lost.at;
-        if was_calm && !had_rival && can_win(w, bus) {
+        if was_calm && !had_rival && !had_late_vote && can_win(w, bus) {
             let master = w.names.nick(master_or_own_id(bus));
             let seen = violation::another_election(w.names.host_name(e.host), master);
             self.record_violation(InvariantId::NeededElection, e.at, seen);

@@ -28,6 +28,7 @@ pub(super) struct SentinelHistory {
 impl SentinelHistory {
     pub fn watch(&mut self, w: &World, e: &Event) {
         match e.fact {
+            Fact::Ready { .. } if has_loaded_aof(w, e.host) => {}
             Fact::Ready { .. } if w.formed_at.is_some() => {
                 self.unsynced.insert(e.host);
             }
@@ -40,6 +41,12 @@ impl SentinelHistory {
             _ => {}
         }
     }
+}
+
+/// Returns whether a server has started with all but its last second of data.
+fn has_loaded_aof(w: &World, host: HostId) -> bool {
+    let has_data = w.db(host).is_some_and(|db| db.total_keys() > 0 || db.ballast.bytes > 0);
+    has_data && w.saved_config(host).appendonly
 }
 
 impl Monitor {
