@@ -60,6 +60,7 @@ impl EventCounts {
 #[derive(Default)]
 struct News {
     may_have_deleted: bool,
+    has_copied_master: bool,
     has_dropped_slots: bool,
     has_moved_node: bool,
     fixes_started: Vec<HostId>,
@@ -95,6 +96,10 @@ impl Book {
         if self.has_begun && news.may_have_deleted {
             self.verify(w, Cause::Deleted);
         }
+        let has_tool_ended = !news.tools_ended.is_empty();
+        if self.has_begun && (news.may_have_deleted || news.has_copied_master || has_tool_ended) {
+            self.look_for_wipes(w);
+        }
         if self.has_begun && (has_fixed || news.has_dropped_slots) {
             // If two nodes each believe that the other one owns a slot, no node claims it. Then
             // `moves` does not contain the slot, although its keys are gone.
@@ -110,6 +115,7 @@ impl Book {
             match &e.fact {
                 Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
                 Fact::Command { text, .. } => news.may_have_deleted |= may_delete(text),
+                Fact::SyncDone => news.has_copied_master = true,
                 Fact::DirtySlotsDeleted { .. } => news.has_dropped_slots = true,
                 Fact::Moved { .. } => news.has_moved_node = true,
                 Fact::ToolStarted { line } if is_fix(line) => news.fixes_started.push(e.host),

@@ -11,7 +11,7 @@ use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::{World, plan::Plan};
 
-/// Data that a master lacked when it began to serve, and that has not come back.
+/// Data that a master has lost, or lacked when it began to serve, and that has not come back.
 #[derive(Clone, Copy, Debug)]
 pub struct LostData {
     pub master: HostId,
@@ -24,7 +24,7 @@ pub struct LostData {
     pub is_wiped: bool,
 }
 
-/// What a new owner lacked of its predecessor's data.
+/// What an owner lacked of the data that its slots had.
 #[derive(Clone, Debug)]
 pub(super) struct Shortfall {
     master: HostId,
@@ -78,6 +78,31 @@ impl Book {
                 is_wiped: lacks_declared_data || data.total_keys() == 0,
                 keys: keys.into(),
             });
+        }
+    }
+
+    /// Looks for slots that have lost their declared data without a new owner: a command has
+    /// deleted it, or a replica has copied an owner that came back empty.
+    pub(super) fn look_for_wipes(&mut self, w: &World) {
+        if w.plan.declared().bytes == 0 {
+            return;
+        }
+        let is_empty = |host| w.dataset(host).data.is_some_and(|data| data.ballast.bytes == 0);
+        for (owner, first_slot) in self.owners.first_slots() {
+            let is_copied = || w.followers(owner.host).into_iter().any(is_empty);
+            let is_known = self.shortfalls.iter().any(|it| {
+                it.lacks_declared_data && self.owners.owner_of(it.first_slot) == Some(owner)
+            });
+            if !is_known && is_empty(owner.host) && (owner.is_running(w) || is_copied()) {
+                self.shortfalls.push(Shortfall {
+                    master: owner.host,
+                    at: w.now(),
+                    first_slot,
+                    lacks_declared_data: true,
+                    is_wiped: true,
+                    keys: Arc::default(),
+                });
+            }
         }
     }
 

@@ -69,11 +69,20 @@ impl Owners {
 
     /// Returns each process that owns slots.
     pub fn processes(&self) -> Vec<Process> {
-        let mut all = Vec::new();
-        for owner in self.of_slot.chunk_by(|a, b| a == b).filter_map(|run| run[0]) {
-            if !all.contains(&owner) {
-                all.push(owner);
+        self.first_slots().into_iter().map(|(owner, _)| owner).collect()
+    }
+
+    /// Returns each process that owns slots, with the first of them.
+    pub(super) fn first_slots(&self) -> Vec<(Process, u16)> {
+        let mut all: Vec<(Process, u16)> = Vec::new();
+        let mut slot = 0;
+        for run in self.of_slot.chunk_by(|a, b| a == b) {
+            if let Some(owner) = run[0]
+                && all.iter().all(|(known, _)| *known != owner)
+            {
+                all.push((owner, slot));
             }
+            slot += run.len() as u16;
         }
         all
     }
