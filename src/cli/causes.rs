@@ -61,7 +61,7 @@ fn omission_hint(report: &Report, omitted: &[LostWrites]) -> Option<String> {
 #[derive(Serialize)]
 pub(super) struct FaultJson<'a> {
     /// `kill`, `power-loss`, `stop`, `empty-disk`, `pause`, `busy`, `cut`, `slow`, `fill-disk`,
-    /// `slow-disk`, `error` or `command`.
+    /// `slow-disk`, `error`, `clock-jump`, `copy` or `command`.
     kind: &'static str,
     /// Its node; null for the network and for redis-cli.
     node: Option<&'a str>,
@@ -102,6 +102,8 @@ fn kind_name(kind: FaultKind) -> &'static str {
         FaultKind::FullDisk => "fill-disk",
         FaultKind::SlowDisk => "slow-disk",
         FaultKind::Errors => "error",
+        FaultKind::ClockJump => "clock-jump",
+        FaultKind::FileChange => "copy",
         FaultKind::Command => "command",
     }
 }

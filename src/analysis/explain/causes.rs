@@ -32,8 +32,8 @@ fn is_same_step(a: &Entry, b: &Entry) -> bool {
     a.step_index.is_some() && a.step_index == b.step_index
 }
 
-/// Lists faults, as in "the partition at 2 s and the kill of n1 at 3 s". A step with several
-/// victims is named as a whole.
+/// Lists faults, as in "the partition at 2 s and the kill of n1 at 3 s". A step that acts
+/// several times is named as a whole.
 pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
     let mut faults = faults.to_vec();
     faults.sort_by_key(|fault| (fault.step, fault.step_index));
@@ -42,6 +42,10 @@ pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
         let (first, last) = (step[0], step[step.len() - 1]);
         if step.iter().all(|fault| fault.node == first.node && fault.from == first.from) {
             names.push(describe_fault(w, last));
+        } else if step.iter().all(|fault| fault.kind == first.kind && fault.from == first.from) {
+            let nodes = step.iter().filter_map(|fault| fault.node);
+            let nodes = Vec::from_iter(nodes.map(|node| w.names.host_name(node).to_string()));
+            names.push(describe_fault_of(w, first, &abbreviated_names(&nodes)));
         } else {
             let at = first.from.since(w.formed_at.unwrap_or_default()).readable();
             names.push(tr!("the step at {at}", "{at} 时的步骤"));
@@ -52,7 +56,10 @@ pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
 
 /// Names a fault or a command, with its time.
 pub(crate) fn describe_fault(w: &World, fault: &Entry) -> String {
-    let node = fault.node.map_or("", |node| w.names.host_name(node));
+    describe_fault_of(w, fault, fault.node.map_or("", |node| w.names.host_name(node)))
+}
+
+fn describe_fault_of(w: &World, fault: &Entry, node: &str) -> String {
     let at = fault.from.since(w.formed_at.unwrap_or_default()).readable();
     match fault.kind {
         FaultKind::Kill if fault.until == fault.from => {
@@ -77,6 +84,10 @@ pub(crate) fn describe_fault(w: &World, fault: &Entry) -> String {
             tr!("the slow disk of {node} at {at}", "{node} 的磁盘在 {at} 时变慢")
         }
         FaultKind::Errors => tr!("the errors of {node} from {at}", "{node} 从 {at} 起返回错误"),
+        FaultKind::ClockJump => {
+            tr!("the clock jump of {node} at {at}", "{node} 的时钟在 {at} 时跳变")
+        }
+        FaultKind::FileChange => tr!("the change of a file at {at}", "{at} 时对文件的改动"),
         FaultKind::Command if node.is_empty() => {
             tr!("redis-cli at {at}", "{at} 时运行的 redis-cli")
         }

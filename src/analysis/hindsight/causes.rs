@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use super::Original;
 use crate::analysis::explain::causes::{Causes, has_one_fault};
-use crate::check::Outcome;
 use crate::check::recovery::RunLength;
+use crate::check::{Cause, Outcome, ledger};
 use crate::rerun::gain::is_reduced;
 use crate::rerun::{Amount, Budget, Harm, HarmKind, Repeat, measure_all};
-use crate::world::World;
+use crate::world::{World, journal::Entry};
 
 /// The number of seeds, besides the run's own, with which a fault has to matter too.
 const OTHER_SEEDS: u64 = 6;
@@ -17,22 +17,45 @@ const OTHER_SEEDS: u64 = 6;
 /// Indexes of steps in the plan.
 pub(super) type Steps = Vec<usize>;
 
+struct Costs {
+    harm: Harm,
+    lost_by: BTreeMap<Cause, u64>,
+}
+
+impl Costs {
+    fn of(run: &Outcome, length: RunLength) -> Costs {
+        let lost_by = ledger(&run.world, &run.book, None).lost_by_cause;
+        Costs { harm: Harm::of(&run.world, &run.book, length), lost_by }
+    }
+
+    fn lost(&self, cause: Option<Cause>) -> Amount {
+        let count = cause.and_then(|cause| self.lost_by.get(&cause)).copied().unwrap_or(0);
+        Amount { is_notable: count > 0, ..Amount::plain(count) }
+    }
+}
+
 /// Returns the causes of the notable harms. `None` if the budget is too small.
 pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option<Causes> {
     let w = &original.outcome.world;
     if has_one_fault(w) {
         return Some(Causes(HarmKind::ALL.map(|kind| (kind, w.journal.entries.clone())).into()));
     }
-    let measure = |run: &Outcome, length| Harm::of(&run.world, &run.book, length);
-    let harm = measure(original.outcome, original.length);
+    let own = Costs::of(original.outcome, original.length);
+    let harm = own.harm;
+    let main_loss = own.lost_by.iter().max_by_key(|(_, count)| **count).map(|(cause, _)| *cause);
     let repeat = Repeat::of(w, &original.scenario.script, original.length);
-    let mut search = CauseSearch::new(w, harm, measure, repeat, budget);
+    let mut search = CauseSearch::new(w, own, Costs::of, repeat, budget);
     let mut causes = Causes::default();
     for kind in harm.kinds().filter(|&kind| kind <= HarmKind::OutOfSync) {
         let suspects = suspects(w, kind);
-        let amount = |harm: &Harm| harm.amount(kind);
+        let amount = |costs: &Costs| costs.harm.amount(kind);
         let mut steps = search.needed_alone(&suspects, &amount)?;
-        search.add_redundant(&mut steps, &suspects, &amount)?;
+        if kind == HarmKind::LostWrites && steps.is_empty() {
+            // Another fault may only lose as many writes in another way.
+            search.add_redundant(&mut steps, &suspects, &|costs: &Costs| costs.lost(main_loss))?;
+        } else {
+            search.add_redundant(&mut steps, &suspects, &amount)?;
+        }
         let mut faults = w.journal.entries.clone();
         faults.retain(|fault| fault.step_index.is_some_and(|step| steps.contains(&step)));
         if !faults.is_empty() {
@@ -46,7 +69,12 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
 /// although there would be none without it.
 fn suspects(w: &World, kind: HarmKind) -> Steps {
     let entries = w.journal.entries.iter();
-    let entries = entries.filter(|it| kind != HarmKind::LostData || !it.action.may_write_keys());
+    let is_flush = |it: &Entry| {
+        let name = it.action.request().and_then(|request| request.first());
+        name.is_some_and(|name| name.to_ascii_uppercase().starts_with("FLUSH"))
+    };
+    let entries = entries
+        .filter(|it| kind != HarmKind::LostData || !it.action.may_write_keys() || is_flush(it));
     Vec::from_iter(BTreeSet::from_iter(entries.filter_map(|entry| entry.step_index)))
 }
 
@@ -125,7 +153,7 @@ impl<'a, 'b, T: Send + Sync> CauseSearch<'a, 'b, T> {
     }
 
     /// Returns whether a run that lacks some steps is clearly better without one more: with its own
-    /// seed, and with two thirds of the other seeds that have this harm.
+    /// seed, and with half of the other seeds that have this harm.
     fn is_needed(
         &mut self,
         step: usize,
@@ -145,7 +173,7 @@ impl<'a, 'b, T: Send + Sync> CauseSearch<'a, 'b, T> {
             harmed += usize::from(before.is_notable);
             reduced += usize::from(is_reduced(before, after));
         }
-        Some(reduced > 0 && 3 * reduced >= 2 * harmed)
+        Some(reduced > 0 && 2 * reduced >= harmed)
     }
 
     /// Returns the harm without these steps, for the seeds at these distances from the run's own.

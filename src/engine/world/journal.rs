@@ -25,6 +25,9 @@ pub enum FaultKind {
     FullDisk,
     SlowDisk,
     Errors,
+    ClockJump,
+    /// A file is copied or removed.
+    FileChange,
     /// An operator's command, or a call of redis-cli.
     Command,
 }
@@ -44,8 +47,26 @@ impl FaultKind {
             Action::SlowDisk { extra, .. } if *extra > Dur::ZERO => FaultKind::SlowDisk,
             Action::Error { error: Some(_), .. } => FaultKind::Errors,
             Action::Command { .. } | Action::RedisCli { .. } => FaultKind::Command,
-            _ => return None,
+            Action::ClockJump { .. } => FaultKind::ClockJump,
+            Action::Copy { .. } => FaultKind::FileChange,
+            // These consist of a kill and a start, which are entered.
+            Action::Restart { .. } | Action::Move { .. } | Action::Upgrade { .. } => return None,
+            // Each action is listed, so that no new fault can stay out of the journal.
+            Action::Start { .. }
+            | Action::Resume { .. }
+            | Action::Heal { .. }
+            | Action::Slow { .. }
+            | Action::DiskFull { .. }
+            | Action::SlowDisk { .. }
+            | Action::Error { .. }
+            | Action::Say { .. } => return None,
         })
+    }
+
+    /// Returns whether it is over as soon as it has happened.
+    pub fn is_instant(self) -> bool {
+        use FaultKind::{ClockJump, Command, EmptyDisk, FileChange};
+        matches!(self, Command | EmptyDisk | ClockJump | FileChange)
     }
 
     pub fn stops_process(self) -> bool {
@@ -163,7 +184,7 @@ impl World {
         }
         let until = match action {
             Action::Busy { time, .. } => self.now + *time,
-            _ if matches!(kind, FaultKind::Command | FaultKind::EmptyDisk) => self.now,
+            _ if kind.is_instant() => self.now,
             _ => SimTime::MAX,
         };
         let sides = match action {

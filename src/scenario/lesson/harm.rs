@@ -87,7 +87,7 @@ impl Trouble {
         let [near, far] = &*entry.sides;
         let links = near.iter().flat_map(|&a| far.iter().map(move |&b| (a.min(b), a.max(b))));
         match (entry.kind, entry.node) {
-            (FaultKind::Command | FaultKind::EmptyDisk, _) => Vec::new(),
+            (kind, _) if kind.is_instant() => Vec::new(),
             (FaultKind::Cut, _) => links.map(|(a, b)| Trouble::Cut(a, b)).collect(),
             (FaultKind::Delay, _) => links.map(|(a, b)| Trouble::Slow(a, b)).collect(),
             (kind, Some(node)) if kind.stops_process() => vec![Trouble::Down(node)],
