@@ -99,6 +99,9 @@ impl Recap {
             Phase::ElectionDelay if self.is_retry => {
                 tr!("an earlier attempt has failed", "此前的尝试失败了")
             }
+            Phase::ElectionDelay if self.earlier_election.is_some() => {
+                tr!("{} waits out a lost election", "{} 刚落选，须等待", candidate?)
+            }
             Phase::ElectionDelay if let Some(time) = self.late_news => {
                 let time = time.readable();
                 tr!("{} hears of FAIL after {time}", "{} 过了 {time} 才得知 FAIL", candidate?)

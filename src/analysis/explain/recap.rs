@@ -31,6 +31,8 @@ pub(crate) struct Recap {
     pub is_cluster_down: bool,
     /// How long the winner took to learn of FAIL, if that was notably long.
     pub late_news: Option<Dur>,
+    /// When the winner stood in an earlier election, if it had to wait because of that.
+    pub earlier_election: Option<Dur>,
     /// Whether sentinels had tried to replace the master before.
     pub is_retry: bool,
     /// The sentinel that led the failover.

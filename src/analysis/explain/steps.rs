@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::story::{TraceStory, marked_as_failed};
 use super::{Ballot, Failover, recap::Recap};
 use crate::base::{Dur, Id as _, SimTime, tr};
+use crate::redis::rules::election_retry_ms;
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::{Event, Fact, FailoverKind, HostId};
 
@@ -36,6 +37,7 @@ pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
         agreeing: detection.quorum.map(|quorum| quorum.reports),
         is_cluster_down: detection.is_cluster_down(story),
         late_news: late_news(story, failover),
+        earlier_election: earlier_election(story, failover),
         votes: won.map(|ballot| ballot.votes()),
         votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
         client: first_write.and_then(|(winner, at)| story.client_of_write(winner, at)),
@@ -197,7 +199,15 @@ fn describe_election_delay(
     let winner = story.names.host_name(failover.winner?);
     let parts = story.describe_delay(failover.winner?, failover.times.scheduled?, delay);
     let mut reason = tr!("{winner} waits {delay} ms: {parts}", "{winner} 等待 {delay} ms：{parts}");
-    if let Some(held) = delay_before_scheduling(story, failover) {
+    let held = delay_before_scheduling(story, failover);
+    if let Some((held, at)) = held.zip(earlier_election(story, failover)) {
+        let (held, at) = (held.as_ms(), at.readable());
+        reason = tr!(
+            "{winner} may not ask for {held} ms, because it has lost an election at {at}; then \
+             {reason}",
+            "{winner} 有 {held} ms 不能请求投票：它在 {at} 的选举中落选了；然后 {reason}"
+        );
+    } else if let Some(held) = held {
         reason = tr!(
             "{winner} may not ask for {} ms, because its data is too old for \
              cluster-replica-validity-factor; then {reason}",
@@ -228,8 +238,23 @@ fn late_news(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
     (time > USUAL_DELAY).then_some(time)
 }
 
+/// Returns since when the winner had been waiting out an election for an earlier master.
+fn earlier_election(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
+    let winner = failover.winner?;
+    delay_before_scheduling(story, failover)?;
+    let pause = Dur::ms(election_retry_ms(story.node_timeout(winner)));
+    let from = SimTime(failover.times.scheduled?.0.saturating_sub((pause + pause).0));
+    let is_own = |e: &&Event| {
+        let is_election =
+            matches!(e.fact, Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. });
+        is_election && e.host == winner
+    };
+    let election = story.without_peer_reports().events(from, failover.injected_at).rfind(is_own)?;
+    Some(election.at.since(story.trace.time_zero()))
+}
+
 /// Returns how long the winner waited between learning of its master's failure and scheduling an
-/// election, if that is unusual. The only possible reason is that the winner's data was too old,
+/// election, if that is unusual. Unless it has lost an election, its data was too old,
 /// which Redis does not log at first.
 ///
 /// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15

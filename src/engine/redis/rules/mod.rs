@@ -402,8 +402,9 @@ pub use cluster::{
     PfailCheck, RankTie, Refusals, ReportEnds, ResetsElection, RoleBroadcast, StaleDemotion,
     SubReplica, UnclaimedSlot,
 };
+pub use formulas::election_retry_ms;
+pub(crate) use formulas::election_timeout_ms;
 pub use formulas::majority;
-pub(crate) use formulas::{election_retry_ms, election_timeout_ms};
 pub use reference::reference_markdown;
 pub use replication::Replication;
 pub use sentinel::Sentinel;
