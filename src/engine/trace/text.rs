@@ -239,9 +239,9 @@ pub fn cannot(why: CantFailover) -> &'static str {
 pub fn cannot_said(why: CantFailover) -> Localized {
     match why {
         CantFailover::DataAge => localized(
-            "its data is too old: it was cut off from its master for longer than \
+            "its data is too old: it has not been in sync since its start, or for longer than \
              cluster-replica-validity-factor allows",
-            "数据太旧：与主节点断开的时间超过了 cluster-replica-validity-factor 允许的长度",
+            "数据太旧：启动后还没有同步过，或断开的时间超过了 cluster-replica-validity-factor 的限度",
         ),
         CantFailover::WaitingDelay => {
             localized("its election delay is not over", "选举前的等待时间还没有过")
