@@ -64,6 +64,10 @@ impl PairedRuns<'_> {
         let kind = self.kinds().find(|&kind| self.differences(kind).is_loss(errors(kind)))?;
         let mut grown = self.amounts(kind);
         grown.retain(|(before, after)| after.weight() > before.weight());
+        // A slight rise would misstate a price that other seeds have set.
+        if grown.iter().any(|&(before, after)| is_reduced(after, before)) {
+            grown.retain(|&(before, after)| is_reduced(after, before));
+        }
         grown.sort_by_key(|(before, after)| after.weight() - before.weight());
         let (before, after) = grown[grown.len() / 2];
         Some(Price { kind, before, after, occasion: self.occasion })

@@ -8,11 +8,13 @@ use crate::support::report::{counted, grouped};
 /// Says that none of the changes that were tried has helped.
 pub(crate) fn no_help_text(hindsight: &Hindsight) -> String {
     let changes = counted(hindsight.tried, "change", "项改动");
-    if let Some(Help { change, price: Some(price), .. }) = hindsight.too_costly.first() {
+    if let Some(help @ Help { change, price: Some(price), .. }) = hindsight.too_costly.first() {
+        let gain = reduction_text(&hindsight.harm, help);
         let price = describe_price(*price);
         return tr!(
-            "Of {changes} tried, none is worth its price. With `{change}`: {price}.",
-            "试了 {changes}，都得不偿失。例如 `{change}` 的代价：{price}。"
+            "Of {changes} tried, none is worth its price. The best is `{change}`. {gain}. Price: \
+             {price}.",
+            "试了 {changes}，都得不偿失。其中最好的是 `{change}`：{gain}。代价：{price}。"
         );
     }
     if hindsight.lucky > 0 {
