@@ -46,6 +46,17 @@ pub fn are_writes_unconfirmed(w: &World) -> bool {
     is_client_struggling(w) && lacks_replicas_for_wait(w, &Service::of(w))
 }
 
+/// Returns whether a master that needs replicas only accepts writes until it misses a silent one.
+pub(super) fn is_about_to_refuse(w: &World) -> bool {
+    w.servers().any(|(host, server)| {
+        let needed = server.conf.min_replicas_to_write as usize;
+        let needs_replicas = needed > 0 && server.conf.min_replicas_max_lag > 0;
+        needs_replicas
+            && replicas_in_sync(w, host) < needed
+            && Service::of(w).writers.contains(&host)
+    })
+}
+
 fn replicas_in_sync(w: &World, master: HostId) -> usize {
     let is_in_sync = |&replica: &HostId| {
         w.hosts[replica].is_active()

@@ -132,7 +132,7 @@ impl Run {
 
 /// Returns whether a run that waits for recovery can end.
 pub(crate) fn is_at_end(w: &World) -> bool {
-    recovery(w) == Recovery::Complete && !is_waiting_for_sync(w)
+    recovery(w) == Recovery::Complete && !is_waiting_for_sync(w) && !clients::is_about_to_refuse(w)
 }
 
 /// Returns how far the deployment has recovered. All steps with a fixed time must be over.
