@@ -12,19 +12,25 @@ use super::exit::finish;
 use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
-use crate::base::{Bilingual, Dur, Error, error, text, tr};
+use super::progress;
+use crate::analysis::explain::prospect::ProspectSearch;
+use crate::base::{Bilingual, Dur, Error, Id as _, Lang, error, text, tr};
 use crate::operate::import::{compose, replies};
 use crate::redis::rules::Version;
 use crate::redis_output::paste::{Kind, KubernetesFile, kind};
-use crate::scenario::MAX_NODES;
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
+use crate::scenario::{self, MAX_NODES};
+use crate::service::RunningAccount;
 use crate::support::files::{create_if_absent, replace_file, shell_quote};
 use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
+use crate::trace::HostId;
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
 /// The number of mistakes in the source that are printed without `-v`.
 const MAX_WARNINGS: usize = 3;
+/// A larger deployment takes too long to form for a warning.
+const MAX_TRIED_NODES: usize = 60;
 const MAX_SENTINELS: usize = 99;
 const MAX_TIMEOUT: Dur = Dur::secs(3600);
 
@@ -277,8 +283,25 @@ fn warnings(draft: &Draft) -> Vec<String> {
         let hidden = warnings.split_off(MAX_WARNINGS).len();
         warnings.push(more_in_file(hidden));
     }
-    warnings.extend(draft.obstacle());
+    warnings.extend(obstacle(draft));
     warnings
+}
+
+/// Kills n1 in a simulation, and says why it is not replaced, if it is not.
+fn obstacle(draft: &Draft) -> Option<String> {
+    let scenario = scenario::parse("new", &draft.text("new").ok()?, Path::new("")).ok()?;
+    if scenario.plan.nodes.len() > MAX_TRIED_NODES {
+        return None;
+    }
+    let world = progress::form(&scenario);
+    world.formed_at?;
+    let mut search = ProspectSearch::new(world, &[HostId::new(0)], RunningAccount::default());
+    while !search.is_done() {
+        search.advance(u64::MAX);
+    }
+    let obstacle = search.prospects.pop()?.obstacle?;
+    let reason = obstacle.get(Lang::current());
+    Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
 }
 
 fn more_in_file(hidden: usize) -> String {

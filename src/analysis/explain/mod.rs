@@ -49,6 +49,7 @@ pub(crate) mod outage;
 mod outline;
 mod phase_table;
 mod promotions;
+pub(crate) mod prospect;
 mod reach;
 pub(crate) mod recap;
 pub mod sentinel;

@@ -4,6 +4,7 @@
 use std::mem::discriminant;
 
 use crate::analysis::explain::causes::{Causes, describe_faults, has_one_fault};
+use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
 use crate::analysis::hindsight::words::{gain_text, no_help_text, price_text};
 use crate::analysis::hindsight::{Change, Hindsight, Original, causes, hindsight};
 use crate::base::{Dur, listed, tr};
@@ -113,6 +114,12 @@ impl Reruns {
         }
         match worst {
             Readiness::Ready { .. } => {}
+            Readiness::NoNewClients { .. } => {
+                report.text(tr!(
+                    "If {who} died now, {NO_NEW_CLIENTS}.",
+                    "如果 {who} 现在宕机，{NO_NEW_CLIENTS}。"
+                ));
+            }
             Readiness::LosesData { .. } => report.text(tr!(
                 "If {who} died now, its successor would lack data.",
                 "如果 {who} 现在宕机，接替者会缺少数据。"
@@ -212,6 +219,7 @@ fn outcome_text(readiness: Readiness) -> String {
             let time = downtime.readable();
             tr!("writes are back after {time}, with the data", "{time} 后写入恢复，数据完整")
         }
+        Readiness::NoNewClients { .. } => NO_NEW_CLIENTS.to_string(),
         Readiness::LosesData { downtime } => {
             let time = downtime.readable();
             tr!(

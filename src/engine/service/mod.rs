@@ -63,6 +63,9 @@ pub struct Service {
     pub cut_off_rivals: BTreeSet<HostId>,
     /// Whether every master that does not serve is only busy with a fork.
     pub is_stalled: bool,
+    /// Whether some place is only served because it has found its master earlier. No sentinel would
+    /// tell a new client there.
+    pub is_unannounced: bool,
 }
 
 /// Why the slots of a master are not served.

@@ -70,6 +70,9 @@ impl Replication {
             self.announced.remove(&node);
             self.strays.remove(&node);
         }
+        if let Role::Sentinel { masters } = role {
+            self.monitored.extend(masters.iter());
+        }
         let shard = self.shard_of[node];
         match (previous, role) {
             (Role::Replica { .. }, Role::Master(_)) => {
@@ -121,11 +124,10 @@ impl Replication {
         }
     }
 
-    /// Updates which servers are monitored, announced or strays.
+    /// Updates which servers are announced or strays.
     fn note_announcements(&mut self, nodes: &Nodes) {
         for sentinel in nodes.all() {
             for &named in named_by(nodes, sentinel) {
-                self.monitored.insert(named);
                 if nodes.master(named).is_some() {
                     self.announced.insert(named);
                     self.strays.remove(&named);
@@ -181,7 +183,10 @@ impl Replication {
             let mut known = masters.clone();
             known.retain(|master| !is_monitored || named.contains(master) || used == Some(*master));
             writers.extend(&known);
-            if known.iter().any(|&master| places.can_reach(place, master)) {
+            known.retain(|&master| places.can_reach(place, master));
+            if !known.is_empty() {
+                service.is_unannounced |=
+                    is_monitored && !known.iter().any(|it| named.contains(it));
                 continue;
             }
             let reachable = used.filter(|&master| places.can_reach(place, master));

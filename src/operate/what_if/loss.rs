@@ -183,6 +183,14 @@ impl ClassReason {
         ClassReason { general: String::new(), specific }
     }
 
+    /// Returns the reason for a loss that a drill has survived, although the layout would not.
+    pub fn survived() -> ClassReason {
+        ClassReason::same(tr!(
+            "writes came back in a simulation of the present state",
+            "按当前状态模拟，写入能够恢复"
+        ))
+    }
+
     pub fn same(text: String) -> ClassReason {
         ClassReason { general: text.clone(), specific: text }
     }

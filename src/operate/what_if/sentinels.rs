@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use super::answers::read;
 use super::loss::{Class, ClassReason, Placed, Unit, units_of};
 use super::places::{ProcessNames, places_of, reject_twins};
-use crate::analysis::explain::watch::votes_needed;
+use crate::analysis::explain::{sentinel::NO_NEW_CLIENTS, watch::votes_needed};
 use crate::base::{Error, Lang, tr};
 use crate::operate::what_if::evidence::{Address, Reading, is_about_sentinels};
 use crate::redis::rules::Version;
@@ -346,10 +346,7 @@ impl Watch {
             Effect::NoCandidate => {
                 ClassReason::same(tr!("no replica can be promoted", "没有可以提升的从节点"))
             }
-            Effect::NoSentinel => ClassReason::same(tr!(
-                "no sentinel is left, so clients that connect cannot find the master",
-                "没有哨兵可用，新建连接的客户端找不到主节点"
-            )),
+            Effect::NoSentinel => ClassReason::same(NO_NEW_CLIENTS.to_string()),
             Effect::TooFewSentinels => ClassReason::same(tr!(
                 "but too few sentinels are left for a failover",
                 "但剩下的哨兵不足以完成故障转移"

@@ -277,25 +277,31 @@ impl<'a> Survey<'a> {
         }))
     }
 
-    /// Marks the cases to which the examiner objects as fatal.
+    /// Gives each case the examiner's verdict.
     pub(crate) fn submit_to(&mut self, examiner: &mut Examiner, workers: &dyn Workers) {
         if examiner.is_idle() {
             return;
         }
         let mut objections = BTreeMap::new();
+        let mut survived = BTreeMap::new();
         for cases in [&self.singles, &self.doubles] {
-            let survived = cases.iter().filter(|case| case.summary.class != Class::Fatal);
-            let lost = |case: &Case| self.down_nodes(case.units);
-            examiner.try_losses(survived.clone().map(lost), workers);
-            for case in survived {
-                let objection = examiner.objection(&lost(case));
-                objections.extend(objection.map(|it| (case.units, it)));
+            examiner.try_losses(cases.iter().map(|case| self.down_nodes(case.units)), workers);
+            for case in cases {
+                let lost = self.down_nodes(case.units);
+                if case.summary.class == Class::Fatal {
+                    survived.extend(examiner.survived_as(&lost).map(|it| (case.units, it)));
+                } else {
+                    objections.extend(examiner.objection(&lost).map(|it| (case.units, it)));
+                }
             }
         }
         for case in self.singles.iter_mut().chain(&mut self.doubles) {
             if objections.contains_key(&case.units) {
                 case.summary.class = Class::Fatal;
                 case.summary.stranded = case.summary.slots;
+            } else if let Some(&class) = survived.get(&case.units) {
+                case.summary.class = class;
+                case.summary.stranded = 0;
             }
             let is_fatal_alone = |unit: usize| objections.contains_key(&LostUnits::single(unit));
             if case.second().is_some() && case.units.positions().any(is_fatal_alone) {
@@ -310,7 +316,7 @@ impl<'a> Survey<'a> {
             };
             self.timeouts = (0..self.layout.members.len()).map(timeout).collect();
         }
-        if !self.objections.is_empty() || !self.timeouts.is_empty() {
+        if !self.objections.is_empty() || !survived.is_empty() || !self.timeouts.is_empty() {
             self.group_equivalent_cases(&|| true);
         }
     }
@@ -424,10 +430,10 @@ impl<'a> Survey<'a> {
     pub fn verdict(&self, case: &Case) -> Verdict {
         let mut result = verdict(self.layout, &self.shards, &self.down_nodes(case.units));
         result.staggered = case.staggered;
-        if let Some(objection) = self.objection(case) {
+        if result.class != case.summary.class {
             result.class = case.summary.class;
             result.stranded = case.summary.stranded;
-            result.why = objection.describe();
+            result.why = self.reason(case).specific;
         }
         if let Some(guessed) = self.guessed(case) {
             result.why += &format!(", if {guessed} runs there");
@@ -439,7 +445,15 @@ impl<'a> Survey<'a> {
         if let Some(objection) = self.objection(case) {
             return ClassReason::same(objection.describe());
         }
+        if self.is_overruled(case) {
+            return ClassReason::survived();
+        }
         reason(self.layout, &self.shards, &self.down_nodes(case.units))
+    }
+
+    /// Returns whether the examiner has given a case another class than the layout would.
+    pub(crate) fn is_overruled(&self, case: &Case) -> bool {
+        self.shards.summarise_loss(&self.down_nodes(case.units)).class != case.summary.class
     }
 
     /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.

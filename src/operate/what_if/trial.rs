@@ -15,7 +15,7 @@ use crate::base::{Dur, Error, Id as _, SimTime, error};
 use crate::params::Config;
 use crate::redis::rules::Rules;
 use crate::rerun::drills::{HOST, KILL, StandardFault};
-use crate::rerun::readiness::{Drill, Readiness, quiet_copy};
+use crate::rerun::readiness::{Drill, quiet_copy};
 use crate::service::RunningAccount;
 use crate::slot::SlotSet;
 use crate::support::parallel::{par_filter_map, par_map, try_par_map};
@@ -167,12 +167,9 @@ pub(super) fn downtime(
 ) -> Option<Downtime> {
     let mut drill = Drill::strike(w, nodes, fault, RunningAccount::default());
     while wanted() {
-        match drill.advance(w, EVENTS_PER_CHECK.into(), |_| {}) {
-            Some(Readiness::Ready { downtime } | Readiness::LosesData { downtime }) => {
-                return Some(Downtime::Ms(downtime.0 as f64 / 1000.0));
-            }
-            Some(Readiness::NoRecovery) => return Some(Downtime::Endless),
-            None => {}
+        if let Some(readiness) = drill.advance(w, EVENTS_PER_CHECK.into(), |_| {}) {
+            let ms = readiness.downtime().map(|time| time.0 as f64 / 1000.0);
+            return Some(ms.map_or(Downtime::Endless, Downtime::Ms));
         }
     }
     None

@@ -1,7 +1,6 @@
 //! The first scenario for a deployment, as `slotscope new` writes it: a client writes, and a master
 //! is killed. A [`Draft`] describes the deployment, and `text` writes it with comments.
 
-mod obstacle;
 mod remarks;
 mod sentinels;
 mod settings;
@@ -11,7 +10,6 @@ mod toml;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use self::obstacle::FailoverObstacle;
 use super::MAX_NODES;
 use crate::base::{Dur, Error, error, tr};
 use crate::params::{Config, Source};
@@ -265,11 +263,6 @@ impl Draft {
     fn number(&self, node: usize, directive: &str) -> Option<usize> {
         let own = self.own_configs.get(&node).and_then(|config| config.get(directive));
         own.or(self.config.get(directive))?.parse().ok()
-    }
-
-    /// Says why n1 will not be replaced, if its deployment is the reason.
-    pub fn obstacle(&self) -> Option<String> {
-        FailoverObstacle::of(self).map(FailoverObstacle::describe)
     }
 
     /// Returns the text of the scenario, with comments in the current language.

@@ -25,7 +25,7 @@ pub(crate) use attempt::analyse;
 pub use attempt::attempts;
 pub(super) use attempt::attempts_from;
 pub(super) use lost::lost_masters;
-pub(crate) use placement::placements_now;
+pub(crate) use placement::{NO_NEW_CLIENTS, placements_now};
 pub use placement::{Placement, Row, placements};
 
 /// One sentinel's attempt at a failover.

@@ -8,9 +8,9 @@ use serde::Serialize;
 use super::known::{Horizon, monitored_masters};
 use crate::analysis::explain::reach::{NodeReach, machine_of};
 use crate::analysis::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
-use crate::base::{Lang, localized};
+use crate::base::{Lang, Localized, localized};
 use crate::rerun::Budget;
-use crate::rerun::readiness::{Aftermath, Readiness, readiness_without};
+use crate::rerun::readiness::{Readiness, readiness_without};
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, Plan};
@@ -18,6 +18,12 @@ use crate::world::plan::{Formation, Plan};
 /// Maximum number of hosts for which the table covers every combination of failures. With more
 /// hosts, it shows only single and double failures.
 const MAX_HOSTS_FOR_ALL_FAILURES: usize = 5;
+
+/// Describes [`Readiness::NoNewClients`].
+pub(crate) const NO_NEW_CLIENTS: Localized = localized(
+    "running clients go on, but new ones find no sentinel to ask",
+    "已连接的客户端不受影响，但新客户端找不到哨兵，连不上主节点",
+);
 
 /// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these
 /// hosts.
@@ -86,20 +92,25 @@ impl Row {
 }
 
 impl Placement {
-    /// Returns the verdict of a row. If its counts promise writes, a drill has the last word.
+    /// Returns the verdict of a drill. The row's counts only say why, or stand in without one.
     pub(crate) fn verdict(&self, w: &World, row: &Row, budget: &mut Budget<'_>) -> &'static str {
-        let can_fail_over = row.detects && row.authorises && row.replicas_left > 0;
-        if row.master_lost && !can_fail_over || w.is_real() || w.formed_at.is_none() {
+        if w.is_real() || w.formed_at.is_none() {
             return row.verdict();
         }
         let hosts = self.hosts.iter().filter(|(host, _)| row.lost.contains(host));
         let lost = hosts.flat_map(|(_, processes)| processes).filter_map(|name| w.host(name));
-        match readiness_without(w, &[lost.collect()], budget)[..] {
-            [Some(Aftermath { readiness: Readiness::NoRecovery, .. })] => {
-                localized("writes stop", "写入中断").get(Lang::current())
-            }
-            _ => row.verdict(),
-        }
+        let [Some(aftermath)] = readiness_without(w, &[lost.collect()], budget)[..] else {
+            return row.verdict();
+        };
+        let can_fail_over = row.detects && row.authorises && row.replicas_left > 0;
+        let looks_fatal = row.master_lost && !can_fail_over;
+        let verdict = match aftermath.readiness {
+            Readiness::NoRecovery if !looks_fatal => localized("writes stop", "写入中断"),
+            Readiness::NoNewClients { .. } => NO_NEW_CLIENTS,
+            Readiness::Ready { .. } if looks_fatal => localized("writes return", "写入恢复"),
+            _ => return row.verdict(),
+        };
+        verdict.get(Lang::current())
     }
 }
 

@@ -83,7 +83,7 @@ struct HelpJson {
 struct ReadinessJson {
     /// A master, `host:NAME` or `zone:NAME`.
     victim: String,
-    /// `ready`, `loses-data` or `no-recovery`; null if the budget was too small.
+    /// `ready`, `no-new-clients`, `loses-data` or `no-recovery`; null if the budget was too small.
     outcome: Option<&'static str>,
     /// For how long writes would be down; null unless they come back.
     downtime_ms: Option<f64>,
@@ -137,12 +137,13 @@ impl HelpJson {
 
 impl ReadinessJson {
     fn of(w: &World, victim: &Victim, answer: Option<Readiness>) -> ReadinessJson {
-        let (outcome, downtime) = match answer {
-            Some(Readiness::Ready { downtime }) => (Some("ready"), Some(downtime)),
-            Some(Readiness::LosesData { downtime }) => (Some("loses-data"), Some(downtime)),
-            Some(Readiness::NoRecovery) => (Some("no-recovery"), None),
-            None => (None, None),
-        };
+        let outcome = answer.map(|readiness| match readiness {
+            Readiness::Ready { .. } => "ready",
+            Readiness::NoNewClients { .. } => "no-new-clients",
+            Readiness::LosesData { .. } => "loses-data",
+            Readiness::NoRecovery => "no-recovery",
+        });
+        let downtime = answer.and_then(Readiness::downtime);
         ReadinessJson { victim: victim_name(w, victim), outcome, downtime_ms: downtime.map(ms) }
     }
 }

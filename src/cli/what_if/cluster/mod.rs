@@ -59,7 +59,9 @@ pub(super) fn run(
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.submit_to(&mut present.examiner, &job);
     survey.simulate(&present.examiner, args.node_timeout(), args.trials, &job)?;
-    let advice = if present.is_healthy() && first_objection(&survey).is_none() {
+    // Changes are sought by the rules of the layout, so those must agree with the drills.
+    let is_overruled = survey.singles.iter().any(|case| survey.is_overruled(case));
+    let advice = if present.is_healthy() && !is_overruled {
         lang.scope(|| find_advice(args, &survey, &reading.evidence, &job))?
     } else {
         ClusterAdvice::default()

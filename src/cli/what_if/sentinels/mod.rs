@@ -20,7 +20,7 @@ use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::operate::what_if::Class;
 use crate::operate::what_if::evidence::{Address, Evidence, Reading};
-use crate::operate::what_if::loss::{Unit, are_two};
+use crate::operate::what_if::loss::{ClassReason, Unit, are_two};
 use crate::operate::what_if::outages::{Downtime, Outages};
 use crate::operate::what_if::sentinels::{Judged, Watch};
 use crate::operate::what_if::survey::Observer as _;
@@ -103,7 +103,8 @@ fn survey<'a>(
     for cases in [&mut singles, &mut doubles] {
         submit(cases, &down, &mut present.examiner, job);
     }
-    let has_objection = singles.iter().any(|case| case.objection.is_some());
+    // Changes are sought by the rules of the layout, so those must agree with the drills.
+    let is_overruled = singles.iter().any(|case| case.is_overruled(watch));
     // The model of the layout has one setting for all sentinels, so it takes the longest.
     let mut slowest = watch.clone();
     for (name, ms) in [
@@ -113,7 +114,7 @@ fn survey<'a>(
         *ms = settings::values(evidence, name).pop_last().unwrap_or(*ms);
     }
     simulate_all(&mut singles, &slowest, &present.examiner, args.trials, job);
-    let advice = if job.goes_on() && present.is_healthy() && !has_objection {
+    let advice = if job.goes_on() && present.is_healthy() && !is_overruled {
         args.format.lang().scope(|| find_advice(watch, asked, evidence, job))
     } else {
         let fatal = count_of(&singles, Class::Fatal);
@@ -157,16 +158,20 @@ fn interruption(singles: &[SentinelCase], doubles: &[SentinelCase], trials: u64)
     Interruption { losses, losses_tried: losses - unfinished as u64 }
 }
 
-/// Marks the cases to which the examiner objects as fatal.
+/// Gives each case the examiner's verdict.
 fn submit(cases: &mut [SentinelCase], down: &BTreeSet<usize>, examiner: &mut Examiner, job: &Job) {
-    let is_survived = |case: &SentinelCase| case.judged.class != Class::Fatal;
-    let losses = cases.iter().filter(|case| is_survived(case)).map(|case| &case.lost() | down);
-    examiner.try_losses(losses, job);
-    for case in cases.iter_mut().filter(|case| is_survived(case)) {
-        case.objection = examiner.objection(&(&case.lost() | down));
-        if let Some(objection) = &case.objection {
+    examiner.try_losses(cases.iter().map(|case| &case.lost() | down), job);
+    for case in cases {
+        let lost = &case.lost() | down;
+        if case.judged.class == Class::Fatal {
+            if let Some(class) = examiner.survived_as(&lost) {
+                case.judged.class = class;
+                case.judged.why = Lang::En.scope(ClassReason::survived).specific;
+            }
+        } else if let Some(objection) = examiner.objection(&lost) {
             case.judged.class = Class::Fatal;
             case.judged.why = Lang::En.scope(|| objection.describe());
+            case.objection = Some(objection);
         }
     }
 }
@@ -175,6 +180,10 @@ impl SentinelCase {
     fn of(watch: &Watch, units: Vec<Unit>) -> SentinelCase {
         let judged = watch.judge_units(&units);
         SentinelCase { judged, units, objection: None, outages: Outages::default() }
+    }
+
+    fn is_overruled(&self, watch: &Watch) -> bool {
+        watch.judge(&self.lost()).class != self.judged.class
     }
 
     fn lost(&self) -> BTreeSet<usize> {

@@ -91,6 +91,7 @@ impl SentinelFindings<'_> {
                     staggered: None,
                     reason: match &case.objection {
                         Some(objection) => ClassReason::same(objection.describe()),
+                        None if case.is_overruled(watch) => ClassReason::survived(),
                         None => watch.reason(&case.lost()),
                     },
                     guessed: is_guess.then(|| tr!("the queried sentinel", "被询问的哨兵")),

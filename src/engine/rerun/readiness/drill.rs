@@ -1,12 +1,14 @@
 //! Kills processes in a copy of a world, and waits for writes to come back.
 
-use super::{Readiness, Victim, masters};
+use super::{Readiness, masters};
 use crate::base::{Dur, SimTime};
 use crate::check::recovery::{lacks_replicas_for_wait, time_limit};
+use crate::redis::ReplId;
 use crate::rerun::drills::StandardFault;
 use crate::service::{Account, RunningAccount, Service};
 use crate::trace::HostId;
 use crate::world::World;
+use crate::world::dataset::Dataset;
 
 /// How often the copy is looked at.
 const POLL: Dur = Dur::ms(500);
@@ -17,8 +19,9 @@ const CALM: Dur = Dur::secs(2);
 #[derive(Clone, Debug)]
 pub struct Drill {
     pub world: World,
-    /// The masters among the victims.
-    dead: Vec<HostId>,
+    /// For each master among the victims, its place in its stream, and the same place under each
+    /// later id of that stream. A server itself remembers only one failover.
+    streams: Vec<Vec<(ReplId, i64)>>,
     account: RunningAccount,
     /// When the copy was last looked at.
     looked_at: SimTime,
@@ -28,12 +31,6 @@ pub struct Drill {
 
 impl Drill {
     /// `account` saves time if it has followed the original's run.
-    pub fn begin(original: &World, victim: &Victim, account: RunningAccount) -> Drill {
-        let nodes = original.node_hosts().filter(|&node| victim.includes(original, node));
-        Drill::strike(original, &Vec::from_iter(nodes), victim.fault(), account)
-    }
-
-    /// Like [`Drill::begin`], for any fault and any processes.
     pub fn strike(
         original: &World,
         nodes: &[HostId],
@@ -41,15 +38,15 @@ impl Drill {
         mut account: RunningAccount,
     ) -> Drill {
         let (service, _) = account.read(original);
-        let mut dead = masters(&service);
-        dead.retain(|master| nodes.contains(master));
+        let dead = masters(&service).into_iter().filter(|master| nodes.contains(master));
+        let streams = dead.map(|it| Vec::from_iter(original.dataset(it).position)).collect();
         let mut world = quiet_copy(original);
         for &node in nodes {
             let node = original.names.host_name(node).to_string();
             world.act(&(fault.action)(node));
         }
         let now = world.now();
-        Drill { world, dead, account, looked_at: now, up_since: now }
+        Drill { world, streams, account, looked_at: now, up_since: now }
     }
 
     pub fn service(&mut self) -> Service {
@@ -77,6 +74,7 @@ impl Drill {
             }
             self.world.run_until(next);
             self.looked_at = next;
+            self.follow_streams();
             let (service, account) = self.account.read(&self.world);
             if !service.is_up() {
                 self.up_since = next;
@@ -90,6 +88,18 @@ impl Drill {
         Some(Readiness::NoRecovery)
     }
 
+    fn follow_streams(&mut self) {
+        for places in &mut self.streams {
+            let Some(&(_, offset)) = places.first() else { continue };
+            for (node, server) in self.world.servers() {
+                let place = (server.repl.replid, offset);
+                if !places.contains(&place) && has_passed(&self.world, node, places) {
+                    places.push(place);
+                }
+            }
+        }
+    }
+
     fn judge_recovery(&self, before: &World, service: &Service, account: &Account) -> Readiness {
         let after = &self.world;
         let mut downtime = Dur::ZERO;
@@ -97,15 +107,20 @@ impl Drill {
             downtime += outage.span.overlap(before.now(), after.now());
         }
         let successors = masters(service);
-        let is_continued = |master: HostId| {
-            successors.iter().any(|&node| after.continues_stream(node, before.dataset(master)))
-        };
-        if self.dead.iter().copied().all(is_continued) {
-            Readiness::Ready { downtime }
-        } else {
+        let is_continued =
+            |places: &Vec<_>| successors.iter().any(|&node| has_passed(after, node, places));
+        if !self.streams.iter().all(is_continued) {
             Readiness::LosesData { downtime }
+        } else if service.is_unannounced {
+            Readiness::NoNewClients { downtime }
+        } else {
+            Readiness::Ready { downtime }
         }
     }
+}
+
+fn has_passed(w: &World, node: HostId, places: &[(ReplId, i64)]) -> bool {
+    places.iter().any(|&it| w.continues_stream(node, Dataset { data: None, position: Some(it) }))
 }
 
 /// Returns for how long a master that needs replicas still counts one that has fallen silent.

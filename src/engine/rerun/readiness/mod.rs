@@ -1,5 +1,6 @@
-//! If a master, host or zone died now, would writes come back, and with the data? This finds out by
-//! killing it in a copy of the world. Nobody repairs anything there, and no further step happens.
+//! If a master, host or zone died now, would writes come back, with the data, and for new clients
+//! too? This finds out by killing it in a copy of the world. Nobody repairs anything there, and no
+//! further step happens.
 
 mod drill;
 mod ties;
@@ -15,6 +16,7 @@ use crate::trace::HostId;
 use crate::world::{World, plan::Place};
 
 pub use drill::{Drill, quiet_copy};
+pub use ties::{ways_to_break_ties, without_failover_by};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Victim {
@@ -29,11 +31,31 @@ pub enum Readiness {
     Ready {
         downtime: Dur,
     },
+    /// Running clients go on, but no sentinel tells a new one where the master is.
+    NoNewClients {
+        downtime: Dur,
+    },
     /// Writes come back, on a successor that lacks a part of its master's stream.
     LosesData {
         downtime: Dur,
     },
     NoRecovery,
+}
+
+impl Readiness {
+    pub fn is_fatal(self) -> bool {
+        !matches!(self, Readiness::Ready { .. })
+    }
+
+    /// Returns `None` if writes do not come back.
+    pub fn downtime(self) -> Option<Dur> {
+        match self {
+            Readiness::Ready { downtime }
+            | Readiness::NoNewClients { downtime }
+            | Readiness::LosesData { downtime } => Some(downtime),
+            Readiness::NoRecovery => None,
+        }
+    }
 }
 
 impl Victim {
@@ -69,7 +91,11 @@ impl Victim {
 
 /// Returns the readiness for each victim. `None` if the budget has run out before.
 pub fn readiness(w: &World, victims: &[Victim], budget: &mut Budget<'_>) -> Vec<Option<Readiness>> {
-    budget.spend(victims, w.dispatched(), |victim, limit| kill(w, victim, limit))
+    let aftermaths = budget.spend(victims, w.dispatched(), |victim, limit| {
+        let nodes = Vec::from_iter(w.node_hosts().filter(|&node| victim.includes(w, node)));
+        worst_aftermath(w, &nodes, victim.fault(), limit)
+    });
+    aftermaths.into_iter().map(|it| Some(it?.readiness)).collect()
 }
 
 /// What has come of killing some processes.
@@ -80,22 +106,27 @@ pub struct Aftermath {
     pub reason: Option<Reason>,
 }
 
-/// Like [`readiness`], for any sets of processes. Where chance would choose between replicas with
-/// different settings, each gets its turn, and the worst outcome counts.
+/// Like [`readiness`], for any sets of processes.
 pub fn readiness_without(
     w: &World,
     losses: &[Vec<HostId>],
     budget: &mut Budget<'_>,
 ) -> Vec<Option<Aftermath>> {
-    budget.spend(losses, w.dispatched(), |nodes, limit| worst_aftermath(w, nodes, limit))
+    budget.spend(losses, w.dispatched(), |nodes, limit| worst_aftermath(w, nodes, &KILL, limit))
 }
 
-fn worst_aftermath(w: &World, nodes: &[HostId], limit: u64) -> Spent<Aftermath> {
+/// Where chance would choose between replicas with different settings, each gets its turn.
+fn worst_aftermath(
+    w: &World,
+    nodes: &[HostId],
+    fault: &StandardFault,
+    limit: u64,
+) -> Spent<Aftermath> {
     let mut aftermaths = Vec::new();
     let mut events = 0;
-    for passed_over in ties::ways_to_break_ties(w, nodes) {
-        let before = ties::without_failover_by(w, &passed_over);
-        let mut drill = Drill::strike(&before, nodes, &KILL, RunningAccount::default());
+    for passed_over in ways_to_break_ties(w, nodes) {
+        let before = without_failover_by(w, &passed_over);
+        let mut drill = Drill::strike(&before, nodes, fault, RunningAccount::default());
         let readiness = drill.advance(&before, limit.saturating_sub(events), |_| {});
         events += drill.world.dispatched() - w.dispatched();
         let Some(readiness) = readiness else { return Spent { answer: None, events } };
@@ -109,10 +140,4 @@ fn worst_aftermath(w: &World, nodes: &[HostId], limit: u64) -> Spent<Aftermath> 
 pub fn masters(service: &Service) -> Vec<HostId> {
     let writers = service.writers.iter().copied();
     writers.filter(|master| !service.cut_off_rivals.contains(master)).collect()
-}
-
-fn kill(original: &World, victim: &Victim, limit: u64) -> Spent<Readiness> {
-    let mut drill = Drill::begin(original, victim, RunningAccount::default());
-    let answer = drill.advance(original, limit, |_| {});
-    Spent { answer, events: drill.world.dispatched() - original.dispatched() }
 }

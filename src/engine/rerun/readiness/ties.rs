@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::drill::quiet_copy;
 use crate::base::Dur;
+use crate::params::Config;
 use crate::redis::repl::LinkState;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action};
@@ -15,8 +16,12 @@ const NO_FAILOVER: [(&str, &str); 2] =
     [("replica-priority", "0"), ("cluster-replica-no-failover", "yes")];
 
 /// Returns the replicas to pass over, once for each way in which chance could decide.
-pub(super) fn ways_to_break_ties(w: &World, lost: &[HostId]) -> Vec<Vec<HostId>> {
-    let conf = |node: HostId| w.server(node).map(|server| &server.conf);
+pub fn ways_to_break_ties(w: &World, lost: &[HostId]) -> Vec<Vec<HostId>> {
+    let conf = |node: HostId| {
+        let mut conf = Config::clone(&w.server(node)?.conf);
+        conf.port = 0;
+        Some(conf)
+    };
     let mut ways = Vec::new();
     for &master in lost {
         let favourites = favourites(w, master, lost);
@@ -52,7 +57,7 @@ fn favourites(w: &World, master: HostId, lost: &[HostId]) -> Vec<HostId> {
 }
 
 /// Returns a copy of the world in which these replicas do not take over.
-pub(super) fn without_failover_by(w: &World, replicas: &[HostId]) -> World {
+pub fn without_failover_by(w: &World, replicas: &[HostId]) -> World {
     let mut world = quiet_copy(w);
     for &replica in replicas {
         for (setting, value) in NO_FAILOVER {

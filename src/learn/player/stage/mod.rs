@@ -67,7 +67,8 @@ use self::{
     at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, shards::StageShard,
     sides::PartitionSides, timeline::Story,
 };
-use super::{accounts::Accounts, panels::Ink, protection::Prospect};
+use super::{accounts::Accounts, panels::Ink};
+use crate::analysis::explain::prospect::Prospect;
 use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};

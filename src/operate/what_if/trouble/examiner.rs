@@ -1,7 +1,6 @@
-//! Checks the failures that a deployment would survive by its layout.
-//!
-//! A replica that the replies show to be useless never counts. Beyond that, the processes are
-//! killed in a world that has the settings and the state of the real ones.
+//! Gives the verdict on each failure, by killing its processes in a world that has the settings and
+//! the state of the real ones. A replica that the replies show to be useless never counts. The
+//! layout only decides where there is no such world, or no budget.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +11,9 @@ use super::heirs::{Flaw, Succession};
 use super::history::{HealthyDeployment, write_to_each_master};
 use super::process::saves;
 use super::restart::{self, Restart};
-use crate::base::{Id as _, tr};
+use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
+use crate::base::{Dur, Id as _, tr};
+use crate::operate::what_if::Class;
 use crate::operate::what_if::evidence::{Address, Evidence};
 use crate::rerun::readiness::{Aftermath, Readiness, masters, readiness_without};
 use crate::rerun::{Budget, Workers};
@@ -30,6 +31,7 @@ pub(crate) enum Objection {
     WeakHeir(String, Flaw),
     TooFewReplicas,
     NoRecovery,
+    NoNewClients,
     LosesData,
 }
 
@@ -232,8 +234,23 @@ impl Examiner {
             }
             _ if !self.differences.is_empty() => None,
             (Readiness::NoRecovery, _) => Some(Objection::NoRecovery),
+            (Readiness::NoNewClients { .. }, _) => Some(Objection::NoNewClients),
             (Readiness::LosesData { .. }, _) => Some(Objection::LosesData),
             (Readiness::Ready { .. }, _) => None,
+        }
+    }
+
+    /// Returns the class of a loss that the deployment has survived in a drill.
+    pub fn survived_as(&self, lost: &BTreeSet<usize>) -> Option<Class> {
+        self.faithful_world()?;
+        let lost = &self.translate(lost);
+        if self.weak_heir(lost).is_some() {
+            return None;
+        }
+        match (*self.drills.get(&self.kind(lost))?)?.readiness {
+            Readiness::Ready { downtime: Dur::ZERO } => Some(Class::Survivable),
+            Readiness::Ready { .. } => Some(Class::Degraded),
+            _ => None,
         }
     }
 
@@ -289,6 +306,7 @@ impl Objection {
                 "not all writes came back in a simulation of the present state",
                 "按当前状态模拟，写入没有完全恢复"
             ),
+            Objection::NoNewClients => NO_NEW_CLIENTS.to_string(),
             Objection::LosesData => tr!(
                 "a replica that lacks data took over in a simulation of the present state",
                 "按当前状态模拟，接替的从节点缺少数据"

@@ -1,8 +1,8 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
+use crate::analysis::explain::prospect::Prospect;
 use crate::base::{Bilingual, Dur, Id, tr};
 use crate::learn::player::panels::Ink;
-use crate::learn::player::protection::Prospect;
 use crate::learn::player::stage::{Phrase, Scene, Span};
 use crate::rerun::readiness::Readiness;
 use crate::service::Cause;
@@ -16,7 +16,7 @@ impl Scene<'_> {
             Readiness::LosesData { .. } => {
                 Phrase::new(tr!(self.lang, "! data at risk", "! 数据有风险"), Ink::Warn).or("!")
             }
-            Readiness::NoRecovery => {
+            Readiness::NoNewClients { .. } | Readiness::NoRecovery => {
                 Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
             }
         })
@@ -45,7 +45,7 @@ impl Scene<'_> {
             Readiness::Ready { .. } => None,
             Readiness::LosesData { .. } => Some("lessons/20-lost-writes"),
             Readiness::NoRecovery if self.is_cluster() => Some("lessons/19-failed-slots"),
-            Readiness::NoRecovery => Some("lessons/15-quorum"),
+            Readiness::NoNewClients { .. } | Readiness::NoRecovery => Some("lessons/15-quorum"),
         }
     }
 
@@ -60,7 +60,9 @@ impl Scene<'_> {
                 "如果 {} 现在宕机，接替它的从节点会缺少最近的写入。",
                 self.name(worst.master.index())
             ),
-            Readiness::NoRecovery => self.explain_lack_of_protection(worst),
+            Readiness::NoNewClients { .. } | Readiness::NoRecovery => {
+                self.explain_lack_of_protection(worst)
+            }
         };
         Some(Span::new(warning, Ink::Warn))
     }
@@ -137,5 +139,5 @@ impl Deadlock<'_> {
 }
 
 fn is_at_risk(prospect: &Prospect) -> bool {
-    !matches!(prospect.readiness, Readiness::Ready { .. })
+    prospect.readiness.is_fatal()
 }
