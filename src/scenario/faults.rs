@@ -6,7 +6,7 @@ use toml::{Table, Value};
 
 use super::write::action_key;
 use crate::base::{Error, error, text};
-use crate::rerun::drills::{ALL, CLIENT, NO_FAULT, StandardFault};
+use crate::rerun::drills::{ALL, ALL_REPLICAS, CLIENT, NO_FAULT, REPLICA, StandardFault};
 use crate::world::plan::Action;
 
 /// The key of the setting.
@@ -19,7 +19,7 @@ const POOL: &str = "kind = 'app'\nrate = 5\nlibrary = 'redis-py-5'\ntimeout = '1
 /// A server with declared data also has the files that its settings ask for.
 const DATA_SIZE: &str = "1mb";
 
-/// Makes the fault the only step of a scenario file, which then runs until it has recovered.
+/// Replaces the steps of a scenario file with the fault. It then runs until it has recovered.
 ///
 /// # Errors
 /// If no fault has this name. The message lists those that exist.
@@ -45,7 +45,8 @@ pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
         file.insert("title".into(), title.into());
     }
     file.entry("title").or_insert(fault.text.en.into());
-    file.insert("step".into(), Vec::from_iter(step(fault, file)).into());
+    let steps = fault.during.into_iter().chain([fault]).filter_map(|it| step(it, file));
+    file.insert("step".into(), Vec::from_iter(steps).into());
     Ok(())
 }
 
@@ -107,7 +108,7 @@ fn victim(word: &str, file: &Table) -> Option<String> {
     let selector = match word {
         CLIENT => return first_writer(file),
         "any sentinel" if !file.contains_key("sentinel") => return None,
-        "replica of n1" if !has_replicas(file) => return None,
+        REPLICA | ALL_REPLICAS if !has_replicas(file) => return None,
         "any 2 nodes" if is_alone && !file.contains_key("sentinel") => "all nodes",
         "host by seed" if !names("host") => "node by seed",
         "rack by seed" if !names("rack") => "all nodes",

@@ -192,6 +192,9 @@ macro_rules! directives {
             /// Whether its retries of refused links are part of the digest, as up to model 18.
             #[doc(hidden)]
             pub digests_retries: bool,
+            /// Whether its fsyncs have the same rhythm with every seed, as up to model 21.
+            #[doc(hidden)]
+            pub has_fixed_fsync_phase: bool,
             /// Whether the rest of the run ignores the node until a step starts it.
             #[doc(hidden)]
             pub is_late: bool,
@@ -213,6 +216,7 @@ macro_rules! directives {
                     starts_settled: false,
                     forms_like_real: false,
                     digests_retries: false,
+                    has_fixed_fsync_phase: false,
                     is_late: false,
                     written: Default::default(),
                 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::host::Program;
 use super::plan::Formation;
 use super::{Ev, NO_HOST, World, probe};
-use crate::base::{Dur, Rng, SimTime};
+use crate::base::{Dur, Id as _, Rng, SimTime};
 use crate::redis::server::TAKE_BALLAST;
 use crate::redis::{Input, NodesImage, Timer};
 use crate::trace::{Fact, FactId, HostId};
@@ -171,12 +171,30 @@ impl World {
         }
     }
 
+    /// Lets the seed choose when in each second a server syncs its append-only file. Otherwise, a
+    /// power loss on a whole second would be the best or the worst case with every seed.
+    fn spread_fsyncs(&mut self) {
+        if self.is_real() || self.plan.forms_like_real_programs() {
+            return;
+        }
+        let mut rng = Rng::named(self.stream_seed, "phase of fsync");
+        for host in self.node_hosts() {
+            let now_ms = self.hosts[host].clock.read(self.now).ms();
+            if !self.plan.nodes[host.index()].conf.has_fixed_fsync_phase
+                && let Some(Program::Server(server)) = &mut self.hosts[host].program
+            {
+                server.persist.aof.shift_rhythm(now_ms, rng.below64(1000));
+            }
+        }
+    }
+
     /// Schedules the steps, and starts the clients.
     fn begin_plan(&mut self) {
         self.formed_at = Some(self.now);
         let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
         self.emit(NO_HOST, FactId::NONE, fact);
         self.hand_out_declared_data();
+        self.spread_fsyncs();
         self.note_first_stances();
         self.start_readings();
         self.schedule_steps();

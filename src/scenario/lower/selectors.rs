@@ -7,7 +7,7 @@ use serde_spanned::Spanned;
 use super::{Lower, groups::Naming};
 use crate::base::tr;
 use crate::world::plan::Action;
-use crate::world::routine::{Group, SEPARATOR, Selector};
+use crate::world::routine::{Group, MASTER_BY_SEED, SEPARATOR, Selector};
 
 impl Lower {
     /// Returns a selector as a routine stores it, and reports one that can never match. `None` if
@@ -51,6 +51,7 @@ impl Lower {
 
     fn check_can_match(&mut self, word: &Spanned<String>, selector: &Selector) {
         match selector {
+            Selector::ReplicaOf(node) if node == MASTER_BY_SEED => {}
             Selector::MasterOf(node) | Selector::ReplicaOf(node) | Selector::ReplicasOf(node) => {
                 self.node_index(&Spanned::new(word.span(), node.clone()));
             }

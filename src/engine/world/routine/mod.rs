@@ -21,7 +21,7 @@ pub(crate) use roll::Holdup;
 use roll::Roll;
 pub use roll::{ReadinessProbe, Rolling};
 use selector::Members;
-pub use selector::{Group, SEPARATOR, Selector};
+pub use selector::{Group, MASTER_BY_SEED, SEPARATOR, Selector};
 
 /// How often a routine looks at the deployment while it waits.
 const POLL: Dur = Dur::ms(250);

@@ -11,6 +11,9 @@ use crate::world::{World, plan::Place};
 /// What stands between the names and selectors in the `node` of a template.
 pub const SEPARATOR: &str = ", ";
 
+/// It may also follow `replica of`, in the place of a name.
+pub const MASTER_BY_SEED: &str = "master by seed";
+
 const NUMBERS: [&str; 5] = ["one", "two", "three", "four", "five"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,6 +97,7 @@ impl Selector {
             ["master", "of", node] => Selector::MasterOf(node.into()),
             ["replica", "of", node] => Selector::ReplicaOf(node.into()),
             ["replicas", "of", node] => Selector::ReplicasOf(node.into()),
+            ["replica", "of", "master", "by", "seed"] => Selector::ReplicaOf(MASTER_BY_SEED.into()),
             ["all", group] => Selector::All(Group::parse(group)?),
             [group, "by", "seed"] => Selector::BySeed(Group::parse(group)?),
             ["any", group] => Selector::Any(1, Group::parse(group)?),
@@ -144,8 +148,7 @@ impl World {
                 return Err(Setback::TooFew(selector, options.len()));
             }
             if let Selector::BySeed(_) = selector {
-                let turn = self.seed.wrapping_sub(1) % options.len() as u64;
-                options = vec![options.swap_remove(turn as usize)];
+                options = Vec::from_iter(self.by_seed(options));
             }
             while options.len() > wanted {
                 options.remove(rng.below(options.len() as u32) as usize);
@@ -158,10 +161,21 @@ impl World {
         Ok(chosen)
     }
 
+    /// Returns the option whose turn it is. Consecutive seeds take them in order.
+    fn by_seed<T>(&self, options: Vec<T>) -> Option<T> {
+        let turn = self.seed.wrapping_sub(1).checked_rem(options.len() as u64)?;
+        options.into_iter().nth(turn as usize)
+    }
+
     /// Returns what a selector can choose from: running nodes, or the hosts of each place that has
     /// one.
     fn options(&self, selector: &Selector, members: Members) -> Vec<Vec<HostId>> {
-        let master_of = |name: &str| self.master_of_shard(self.host(name)?);
+        let master_of = |name: &str| match name {
+            MASTER_BY_SEED => {
+                self.by_seed(self.options(&Selector::All(Group::Master), members).concat())
+            }
+            _ => self.master_of_shard(self.host(name)?),
+        };
         let mut nodes = Vec::from_iter(self.node_hosts().filter(|&host| self.hosts[host].is_up()));
         match selector {
             Selector::MasterOf(name) => nodes = Vec::from_iter(master_of(name)),

@@ -82,6 +82,8 @@ pub struct Aof {
     pub syncing: Option<(StoredData, u64)>,
     /// Time of the last fsync, in Unix ms.
     last_fsync: u64,
+    /// What is added to the clock for the timing of fsyncs, in ms.
+    phase: u64,
     postponed_since: Option<u64>,
     pub delayed_fsyncs: u64,
     pub write_ok: bool,
@@ -127,6 +129,12 @@ impl Aof {
     pub fn new(unix: u64) -> Aof {
         let rewrite = Rewrites { last_ok: true, ..Rewrites::default() };
         Aof { last_fsync: unix * 1000, write_ok: true, rewrite, ..Aof::default() }
+    }
+
+    /// Lets the present second of fsyncs have begun `phase` ms ago, in any version.
+    pub(crate) fn shift_rhythm(&mut self, now_ms: u64, phase: u64) {
+        self.phase = 1000 - now_ms % 1000 + phase;
+        self.last_fsync = now_ms + self.phase - phase;
     }
 
     /// Enables reporting of the written commands themselves, as [`DiskWrite::AofCommands`].
@@ -377,7 +385,8 @@ impl Server {
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
         let is_exact = cx.rules.replication.times_fsync_exactly;
-        let now = if is_exact { cx.now.ms() } else { cx.now.unix() * 1000 };
+        let exact = cx.now.ms() + self.persist.aof.phase;
+        let now = if is_exact { exact } else { exact / 1000 * 1000 };
         let policy = self.conf.appendfsync;
         let may_sync = !(self.conf.no_appendfsync_on_rewrite && self.persist.child.is_some());
         let aof = &mut self.persist.aof;
