@@ -4,9 +4,10 @@ use super::output;
 use crate::base::{Lang, tr};
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
-use crate::support::report::{Report, abbreviated_names, counted};
+use crate::scenario::versions::version_names;
+use crate::support::report::{Report, counted};
+use crate::world::World;
 use crate::world::journal::Miss;
-use crate::world::{World, plan::Plan};
 
 /// The number of notes in a report without `-v`.
 const MAX_NOTES: usize = 3;
@@ -15,28 +16,6 @@ const MAX_NOTES: usize = 3;
 pub(super) fn title(scenario: &Scenario, seed: u64) -> String {
     let title = scenario.title_in(Lang::current());
     tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
-}
-
-/// Names the versions of the nodes, such as "Redis 7.0".
-pub(super) fn version_names(plan: &Plan) -> String {
-    if let Some(program) = plan.real_program() {
-        return match &program.upgrade {
-            Some(new) => {
-                tr!("real {}, then {}", "真实的 {}，然后是 {}", program.title(), new.title())
-            }
-            None => tr!("real {}", "真实的 {}", program.title()),
-        };
-    }
-    let mut names = Vec::new();
-    for version in plan.nodes.iter().map(|node| node.rules.version) {
-        let name = version.name();
-        let number = name.split_once('-').map_or("", |(_, number)| number);
-        let name = format!("{} {number}", version.release().title());
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    abbreviated_names(&names)
 }
 
 /// Adds the notes about the scenario, such as directives without effect.

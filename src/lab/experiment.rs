@@ -11,11 +11,14 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::earlier_rules::{EARLIER_RULES, restore_digests};
+use super::earlier_rules::restore;
 use super::metric::{self, Metric};
 use super::store;
 use super::{
-    formed::ClusterCache, measure::measure, provenance::Provenance, report::rows::TrialRow,
+    formed::ClusterCache,
+    measure::{add_protection, measure},
+    provenance::Provenance,
+    report::rows::TrialRow,
     samples::Samples,
 };
 use crate::base::{Dur, Error, Lang, error, text, tr};
@@ -179,22 +182,14 @@ impl Experiment {
 
     /// Returns the `--set` options that have the same effect as the restored rules.
     fn restore_model(&mut self, model: u32) -> BTreeSet<String> {
-        let mut restored = BTreeSet::new();
-        for rule in EARLIER_RULES.iter().filter(|rule| model <= rule.model) {
-            for (point, setup) in self.setups.iter_mut().enumerate() {
-                // A value that the user has chosen means the same in every model.
-                let is_set = self.grid.settings(point).iter().any(|set| set.key == rule.key);
-                if !is_set && rule.restore(Arc::make_mut(&mut setup.scenario.plan)) {
-                    restored.insert(format!("--set {}={}", rule.key, rule.value));
-                }
-            }
+        let mut options = BTreeSet::new();
+        for (point, setup) in self.setups.iter_mut().enumerate() {
+            let plan = Arc::make_mut(&mut setup.scenario.plan);
+            let restored = restore(plan, model, &self.grid.settings(point));
+            self.has_earlier_rule |= restored.has_changed;
+            options.extend(restored.options);
         }
-        self.has_earlier_rule = !restored.is_empty();
-        for setup in &mut self.setups {
-            self.has_earlier_rule |=
-                restore_digests(Arc::make_mut(&mut setup.scenario.plan), model);
-        }
-        restored
+        options
     }
 
     /// Returns the paths of each real program and of its upgrade.
@@ -297,13 +292,17 @@ impl Experiment {
         // The names of some metrics contain sentences.
         Lang::En.scope(|| {
             let outcome = self.clusters.run_watched(scenario, seed, level, length, onlooker)?;
+            let mut metrics = measure(&outcome);
+            if self.setups[point].is_drill {
+                add_protection(&mut metrics, &outcome.world, i);
+            }
             let row = TrialRow {
                 trial: i,
                 seed,
                 variant: self.grid.points[point].label.clone(),
                 ok: outcome.ok(),
                 digest: outcome.world.trace.digest.to_string(),
-                metrics: measure(&outcome),
+                metrics,
             };
             Some((row, outcome))
         })
@@ -352,6 +351,7 @@ impl Experiment {
 struct PointSetup {
     scenario: Scenario,
     length: RunLength,
+    is_drill: bool,
 }
 
 impl PointSetup {
@@ -364,7 +364,8 @@ impl PointSetup {
         if let Some(server) = settings.iter().find(|setting| setting.key == SERVER) {
             scenario.install(find_program(programs, &server.value)?)?;
         }
-        Ok(PointSetup { scenario, length: run_length(&source.text, settings) })
+        let is_drill = settings.iter().any(|setting| setting.key == FAULT);
+        Ok(PointSetup { scenario, length: run_length(&source.text, settings), is_drill })
     }
 }
 

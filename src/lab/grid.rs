@@ -64,7 +64,7 @@ impl Grid {
     }
 
     /// Stored experiments have no field for several scenarios, so these are their first sweep.
-    pub(super) fn sweep_of_scenarios(&self) -> Option<&Sweep> {
+    pub(crate) fn sweep_of_scenarios(&self) -> Option<&Sweep> {
         self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO)
     }
 

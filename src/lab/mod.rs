@@ -42,7 +42,7 @@ pub(crate) mod bounds;
 #[doc(hidden)]
 pub mod budget;
 pub(crate) mod differences;
-mod earlier_rules;
+pub(crate) mod earlier_rules;
 pub mod experiment;
 mod formed;
 mod grid;

@@ -101,10 +101,15 @@ impl Provenance {
             || if library::find(&name).is_some() { name.clone() } else { format!("{name}.toml") };
         let shown = self.paths.get(index).cloned().unwrap_or_else(guess);
         let other = index.checked_sub(1).and_then(|i| self.other_texts.get(i));
+        let text = other.unwrap_or(&self.identity.text).clone();
+        // A file may have the name of a built-in scenario, but is then written with its extension.
+        let is_built_in = |path: &String| {
+            !shown.ends_with(".toml") || library::text(Path::new(path)) == Some(&text)
+        };
         // The configuration files of a built-in scenario are next to it in the library.
-        let path = library::find(&shown).unwrap_or_else(|| shown.clone());
+        let path = library::find(&shown).filter(is_built_in).unwrap_or_else(|| shown.clone());
         let dir = Path::new(&path).parent().unwrap_or(Path::new("")).into();
-        Source { name, shown, text: other.unwrap_or(&self.identity.text).clone(), dir }
+        Source { name, shown, text, dir }
     }
 
     /// Returns whether the scenario's configuration files are included. Format 1 folders record

@@ -10,6 +10,8 @@ use crate::base::{Error, error, text};
 use crate::scenario::Source;
 use crate::support::files::path_error;
 
+const PASSWORDS: [&str; 4] = ["requirepass", "masterauth", "primaryauth", "auth-pass"];
+
 /// Returns the scenarios. Their configuration files are written into `scratch`, under new names,
 /// because a stored name may lead anywhere.
 pub(crate) fn sources(
@@ -24,6 +26,7 @@ pub(crate) fn sources(
             sources.push(source);
             continue;
         };
+        let has_own_password = PASSWORDS.iter().any(|name| source.text.contains(name));
         let lists = file.iter_mut().filter_map(|(_, it)| it.get_mut("conf-files")?.as_array_mut());
         for (number, name) in lists.flatten().enumerate() {
             let key = grid.file_key(index, name.as_str().unwrap_or_default());
@@ -31,7 +34,8 @@ pub(crate) fn sources(
                 continue;
             };
             let path = scratch.join(format!("{index}-{number}.conf"));
-            std::fs::write(&path, conf_text(&key, lines)?).map_err(|e| path_error(&path, &e))?;
+            std::fs::write(&path, conf_text(&key, lines, has_own_password)?)
+                .map_err(|e| path_error(&path, &e))?;
             *name = Value::from(path.display().to_string());
         }
         source.text = file.to_string();
@@ -40,12 +44,15 @@ pub(crate) fn sources(
     Ok(sources)
 }
 
-/// Puts the hash of each password in its place, so that equal passwords stay equal.
-fn conf_text(file: &str, lines: &[String]) -> Result<String, Error> {
+/// Puts the hash of each password in its place, so that equal passwords stay equal. That fails
+/// if the scenario itself has one.
+fn conf_text(file: &str, lines: &[String], has_own_password: bool) -> Result<String, Error> {
     let mut text = String::new();
     for line in lines {
         match line.split_once(HIDDEN) {
-            Some((name @ ("user" | "sentinel auth-pass"), _)) => {
+            Some((name, _))
+                if has_own_password || ["user", "sentinel auth-pass"].contains(&name) =>
+            {
                 return Err(error!(
                     "the folder lacks the line `{name}` of {file}, because it has a password",
                     "{file} 中的 `{name}` 一行含有密码，所以没有保存到目录中"

@@ -296,7 +296,7 @@ pub fn inside(path: &str) -> &str {
 }
 
 /// Returns the text of a built-in file.
-pub(super) fn text(path: &Path) -> Option<&'static str> {
+pub(crate) fn text(path: &Path) -> Option<&'static str> {
     let mut parts = Vec::new();
     for component in path.strip_prefix("@").ok()?.components() {
         let Component::Normal(part) = component else { return None };

@@ -60,6 +60,7 @@ pub(crate) mod typed;
 mod units;
 #[doc(hidden)]
 pub mod vary;
+pub(crate) mod versions;
 mod write;
 
 use std::path::Path;
@@ -188,6 +189,10 @@ impl Scenario {
     }
 
     /// Runs the scenario and checks its expectations.
+    ///
+    /// The run stops at the scenario's `end` or, without one, 10 s after its last step. In that
+    /// case, `slotscope run` goes on until the deployment has recovered, and so may report a
+    /// failover that this run does not see. With an `end`, both give the same run.
     pub fn run(&self, seed: u64, level: Level) -> Outcome {
         check::run(&self.plan, &self.script, seed, level)
     }

@@ -54,7 +54,9 @@ impl Catalogue {
             "none" => ("No clear difference", 0),
             other => panic!("unknown effect {other}"),
         };
-        let is_right = unwrapped(&review.out).starts_with(opening) && review.code == Some(code);
+        // A few faults give no advice.
+        let has_opening = options.contains("fault=") || unwrapped(&review.out).starts_with(opening);
+        let is_right = has_opening && review.code == Some(code);
         (!is_right).then(|| format!("{} ({}):\n{}", change.name, change.effect, review.text()))
     }
 }

@@ -1,8 +1,8 @@
 //! The first lines of `slotscope serve`, which say how to connect.
 
 use crate::base::tr;
-use crate::cli::notes::version_names;
 use crate::operate::serve::Server;
+use crate::scenario::versions::version_names;
 use crate::support::files::shell_quote;
 use crate::support::report::counted;
 use crate::world::{World, plan::NodeSpec};

@@ -15,12 +15,16 @@ pub enum Evidence<T> {
 pub enum BlindSpot {
     /// A compared release is so new that it runs with the rules of an older one.
     UnknownRules,
+    /// A deployment has not formed, so no fault has struck it.
+    NeverForms,
     /// Runs are missing, because the work was stopped or its budget ran out.
     NotRun,
     NoFault,
     /// A run ended before the deployment had recovered.
     EndedEarly,
     NoWriter,
+    /// The variants differ in a setting that the model ignores.
+    NotSimulated,
     /// No test could tell a difference from chance.
     FewTrials,
 }

@@ -1,6 +1,7 @@
 //! Measures one run of a scenario. `lab/metric/definitions.rs` says what each metric means.
 
 mod failovers;
+mod protection;
 
 use std::collections::BTreeMap;
 
@@ -10,14 +11,15 @@ use crate::analysis::explain::summary::Summary;
 use crate::base::Dur;
 use crate::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
 use crate::check::{self, ledger};
-use crate::service::Account;
 use crate::service::syncs::SyncCause;
+use crate::service::{Account, Service};
 pub use crate::support::metrics::{Metrics, round1};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::Plan;
 pub use failovers::moments;
 use failovers::{FailoverCounts, add_cluster_failovers, add_sentinel_failovers};
+pub(super) use protection::add_protection;
 
 /// Computes the metrics of a finished run.
 pub fn measure(outcome: &check::Outcome) -> Metrics {
@@ -124,6 +126,9 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
     if is_served && are_writes_unconfirmed(w) {
         add_count(metrics, Metric::Unconfirmed, 1);
     }
+    if is_served && w.plan.has_sentinels() && Service::of(w).is_unannounced {
+        add_count(metrics, Metric::NoNewClients, 1);
+    }
     let stuck = account.stuck_clients(w);
     if stuck.is_empty() {
         return;
@@ -143,6 +148,7 @@ fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
     if experience.requests() > 0 {
         let share = experience.total.failed as f64 / experience.requests() as f64;
         metrics.insert(Metric::FailedShare.name(), Some(share));
+        add_count(metrics, Metric::FailedRequests, experience.total.failed);
     }
     if let Some(max) = experience.latencies.max() {
         metrics.insert(Metric::LatencyMedian.name(), experience.latencies.percentile(50).map(ms));

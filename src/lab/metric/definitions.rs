@@ -734,6 +734,37 @@ pub(super) const METRICS: &[Definition] = &[
         ),
     },
     Definition {
+        name: "n_requests_failed",
+        new: |_| Metric::FailedRequests,
+        dependence: EndDependence::Count,
+        needs: Needs::Apps,
+        label: |_| tr!("failed requests", "失败的请求"),
+        meaning: localized("The number of requests that failed.", "失败的请求数。"),
+    },
+    Definition {
+        name: "no_new_clients",
+        new: |_| Metric::NoNewClients,
+        dependence: EndDependence::Flag,
+        needs: Needs::Sentinels,
+        label: |_| tr!("trials in which new clients find no master", "新客户端找不到主节点的试验"),
+        meaning: localized(
+            "1 if writes were served at the end, but no sentinel named the master.",
+            "试验结束时可以写入，但没有哨兵能告知主节点的地址。",
+        ),
+    },
+    Definition {
+        name: "n_unprotected",
+        new: |_| Metric::Unprotected,
+        dependence: EndDependence::Count,
+        needs: Needs::Nothing,
+        label: |_| tr!("unprotected masters", "失去保护的主节点"),
+        meaning: localized(
+            "The masters whose death would be fatal after a standard fault. The first 20 trials \
+             try up to five each, unless writes are down.",
+            "标准故障之后，再宕机就会造成致命后果的主节点数。前 20 次试验各试至多五个；写入中断时不试。",
+        ),
+    },
+    Definition {
         name: "recovered",
         new: |_| Metric::Recovered,
         dependence: EndDependence::Flag,

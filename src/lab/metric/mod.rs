@@ -15,7 +15,7 @@ use crate::trace::phase::Phase;
 use definitions::METRICS;
 pub(crate) use names::{check, unknown_metric_error};
 pub(crate) use values::{family, has_account, has_failover_or_ended_outage, has_recovered};
-pub(crate) use values::{is_only_unsettled, is_outage_first_failover, never_recovers};
+pub(crate) use values::{is_only_unsettled, is_outage_first_failover, never_forms, never_recovers};
 
 /// The time in which an availability is measured, in ms.
 const MONTH: f64 = 30.0 * 86_400_000.0;
@@ -88,6 +88,9 @@ pub(crate) enum Metric {
     MastersWiped,
     TimeToFullSync,
     Unconfirmed,
+    FailedRequests,
+    NoNewClients,
+    Unprotected,
     Recovered,
     NoRecovery,
     DataWiped,
@@ -229,14 +232,16 @@ impl Metric {
 
     /// Returns whether a deployment does not get over this harm by itself.
     pub(crate) fn is_fatal(&self) -> bool {
-        matches!(self, Metric::NoRecovery | Metric::DataWiped)
+        matches!(self, Metric::NoRecovery | Metric::DataWiped | Metric::NoNewClients)
     }
 
     /// Returns whether less of it is always better.
     pub(crate) fn is_harm(&self) -> bool {
         !matches!(
             self,
-            Metric::Failovers
+            // A share shrinks when a trial goes on.
+            Metric::FailedShare
+                | Metric::Failovers
                 | Metric::WritesSent
                 | Metric::WritesAcked
                 | Metric::WritesKept
@@ -303,6 +308,10 @@ impl Metric {
         (Metric::KeysLost..=Metric::Unconfirmed).contains(self)
     }
 
+    pub(crate) fn is_since_model_22(&self) -> bool {
+        (Metric::FailedRequests..=Metric::Unprotected).contains(self)
+    }
+
     /// Returns whether only trials that [have the account](has_account) can have the metric.
     pub(crate) fn needs_account(&self) -> bool {
         self.is_service_time()
@@ -322,6 +331,7 @@ impl Metric {
     pub(crate) fn is_missing_in_old_releases(&self) -> bool {
         self.is_of_experience()
             || self.is_since_model_20()
+            || self.is_since_model_22()
             || matches!(self, Metric::LostOf(_) | Metric::GapOf(_) | Metric::GapAtLeast(_))
             || [Metric::FirstWrite, Metric::of_phase(Phase::FirstWrite, true)].contains(self)
     }

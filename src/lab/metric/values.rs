@@ -45,6 +45,7 @@ impl Metric {
             Metric::NeedlessFailover => {
                 Some(Value::Exact(f64::from(Metric::Failovers.is_positive(metrics))))
             }
+            Metric::Unprotected => self.get(metrics).map(Value::Exact),
             Metric::Gap => {
                 let gaps = family(metrics, Metric::GapOf);
                 gaps.filter_map(|gap| gap.value(metrics)).reduce(Value::max)
@@ -123,6 +124,11 @@ pub(crate) fn never_recovers(metrics: &Metrics) -> bool {
     } else {
         !has_recovered(metrics)
     }
+}
+
+/// Returns whether a trial ended before its deployment had formed.
+pub(crate) fn never_forms(metrics: &Metrics) -> bool {
+    has_account(metrics) && Metric::Outages.get(metrics).is_none()
 }
 
 /// Returns whether a trial ended with writes served, but before all had settled.

@@ -1,17 +1,18 @@
 //! The sentences with which a report begins.
 //!
-//! The worst harm in which the variants differ names the winner. If the winner is behind in another
-//! harm, that is a trade-off. What was not measured comes next, and then the grave harms that no
-//! sentence has named.
+//! The worst harm in which the variants differ comes first. It names a winner only if drills have
+//! measured the price. If the winner is behind in another harm, that is a trade-off. What was not
+//! measured comes next, and then the grave harms that no sentence has named.
 
 use super::availability::IncidentAllowance;
-use super::phrases::{contrast, summary, unreadable_dump};
+use super::phrases::{contrast, harms_of, summary, unreadable_dump};
 use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
 use super::{blind_spots, study::Study, verdict::trials};
 use crate::base::{listed, tr};
 use crate::lab::metric::Metric;
-use crate::rerun::{BlindSpot, Evidence};
-use crate::scenario::vary::Setting;
+use crate::rerun::{BlindSpot, Evidence, drills::StandardFault};
+use crate::scenario::{faults::FAULT, vary::Setting};
+use crate::support::report::counted;
 
 /// The number of equally good variants that a sentence names.
 const MAX_NAMES: usize = 3;
@@ -78,6 +79,17 @@ impl<'a> Conclusion<'a> {
             sentences.insert(0, Sentence::of_row(text, row));
             return Conclusion { sentences };
         }
+        let outage = study.scorecard.rows_of(&study.downtime)[0];
+        if study.blind_spots.contains(&BlindSpot::NeverForms) {
+            let scope = blind_spots::scope(study).unwrap_or_default();
+            let text = tr!("No verdict. {scope}", "没有结论。{scope}");
+            return Conclusion { sentences: vec![Sentence::of_row(text, outage)] };
+        }
+        if let Some(mut sentences) = harms_by_fault(study, outage) {
+            let scope = blind_spots::scope(study);
+            sentences.extend(scope.map(|text| Sentence { text, exhibits: Vec::new() }));
+            return Conclusion { sentences };
+        }
         let ranking = rank(&study.scorecard.judged());
         let mut advice = ranking.map(|ranking| advice(study, &ranking));
         let mut sentences = Vec::new();
@@ -123,6 +135,23 @@ impl<'a> Conclusion<'a> {
         let mut exhibits = self.sentences.iter().flat_map(|sentence| &sentence.exhibits);
         exhibits.any(|exhibit| std::ptr::eq(exhibit.row, row))
     }
+}
+
+/// Returns a sentence for each fault, if nothing else varies. Nobody chooses between faults.
+fn harms_by_fault<'a>(study: &'a Study<'_>, outage: &'a Row) -> Option<Vec<Sentence<'a>>> {
+    let [sweep] = &study.results.grid.identity.sweeps[..] else { return None };
+    if sweep.key != FAULT || !study.asked_metrics.is_empty() {
+        return None;
+    }
+    let row = study.scorecard.harms().first().copied().unwrap_or(outage);
+    let mut sentences = Vec::new();
+    for (variant, name) in sweep.values.iter().enumerate() {
+        if !study.trials(variant).is_empty() {
+            let text = harms_of(study, StandardFault::find(name)?, variant);
+            sentences.push(Sentence::of_row(text, row));
+        }
+    }
+    (!sentences.is_empty()).then_some(sentences)
 }
 
 /// Returns the sentences about anything that is worse than an outage, the worst first.
@@ -203,7 +232,7 @@ fn is_implied(study: &Study<'_>, row: &Row) -> bool {
     row.metric == study.downtime && side.never_recovered() >= side.harmed().len().max(1)
 }
 
-/// Names the winner, and gives the reason and any price.
+/// Gives the main difference and any price, and names the winner if drills have found it.
 fn advice<'a>(study: &'a Study<'a>, ranking: &Ranking<'a>) -> Sentence<'a> {
     let name = listed(&names(study, ranking));
     let lead = ranking.lead;
@@ -214,6 +243,9 @@ fn advice<'a>(study: &'a Study<'a>, ranking: &Ranking<'a>) -> Sentence<'a> {
             let opening = tr!("A trade-off.", "各有利弊。");
             return Sentence::of_findings(study, &[gain, price]).after(&opening);
         }
+    }
+    if !study.can_advise() {
+        return Sentence::of_findings(study, &[lead]);
     }
     let is_shown = lead.strength == Strength::Shown;
     let opening = if keeps_first && !lead.has_many_sides() {
@@ -248,11 +280,14 @@ fn without_winner<'a>(study: &'a Study<'a>) -> Sentence<'a> {
             about(study, &scorecard.rows_of(harms.first().map_or(&study.downtime, |it| &it.metric)))
         }
     };
-    if study.blind_spots.is_empty() {
-        sentence.after(&tr!("No clear difference in any harm.", "各项损失都没有明显的差别。"))
+    let faults = counted(study.drills(), "standard fault", "种标准故障");
+    sentence.after(&if !study.blind_spots.is_empty() {
+        tr!("No verdict.", "没有结论。")
+    } else if study.drills() > 0 {
+        tr!("No clear difference under {faults}.", "{faults}下没有明显的差别。")
     } else {
-        sentence.after(&tr!("No verdict.", "没有结论。"))
-    }
+        tr!("No clear difference in this scenario.", "这个场景中没有明显的差别。")
+    })
 }
 
 fn names(study: &Study<'_>, ranking: &Ranking<'_>) -> Vec<String> {

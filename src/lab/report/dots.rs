@@ -8,6 +8,7 @@ use super::scorecard::{Amount, Finding, Row, Side, Strength};
 use super::statistic::Measure;
 use super::{Scale, blind_spots, plots, study::Study};
 use crate::base::tr;
+use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
 use crate::rerun::Evidence;
@@ -17,7 +18,14 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let sides = &sentence.exhibits[0].row.sides;
     let panels = panels(study, &sentence.exhibits);
     let mut caption = tr!("Each dot is a trial.", "每个点是一次试验。");
-    if panels.iter().flat_map(|panel| &panel.strips).any(|strip| strip.is_worse) {
+    let strips = || panels.iter().flat_map(|panel| &panel.strips);
+    if strips().any(|strip| strip.interval.is_some()) {
+        caption = tr!(
+            "{caption} Grey: 95% interval of the typical one.",
+            "{caption}灰色：典型值的 95% 置信区间。"
+        );
+    }
+    if strips().any(|strip| strip.is_worse) {
         caption = tr!("{caption} Orange: worse in this respect.", "{caption}橙色：在这方面较差。");
     }
     let is_of_files = study.results.grid.scenario_count() == sides.len();
@@ -84,12 +92,21 @@ fn panel(study: &Study<'_>, row: &Row, findings: &[Finding<'_>]) -> StripPanel {
         if let Some(finding) = findings.iter().find(|it| it.row.metric == Metric::DataWiped) {
             notes.splice(..0, wiped_note(&finding.row.sides[side.variant], side));
         }
-        strips.push(Strip { endless: side.trials.len() - values.len(), values, notes, is_worse });
+        let endless = side.trials.len() - values.len();
+        let interval = typical_interval(&values);
+        strips.push(Strip { values, endless, interval, notes, is_worse });
     }
     let title = row.fault.map(|fault| capitalised(&fault.text.to_string())).unwrap_or_default();
     let highest =
         strips.iter().filter_map(|strip| strip.values.last()).copied().fold(0.0, f64::max);
     StripPanel { title, axis: plots::axis(study, row), highest, strips }
+}
+
+/// Returns the interval of the median of the values above zero, if there are enough of them.
+fn typical_interval(sorted: &[f64]) -> Option<(f64, f64)> {
+    let harmed = &sorted[sorted.partition_point(|value| *value <= 0.0)..];
+    let ranks = quantile_ranks(harmed.len().max(1), 0.5);
+    (ranks.confidence >= CONFIDENCE).then(|| (harmed[ranks.low], harmed[ranks.high]))
 }
 
 /// Returns whether a variant is worse than the low side of a finding.

@@ -7,7 +7,6 @@ use crate::base::{Lang, tr};
 use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
-use crate::rerun::drills::NO_FAULT;
 use crate::scenario::vary::Setting;
 use crate::scenario::{faults::FAULT, has_key};
 use crate::support::report::{counted, wrap::width};
@@ -57,7 +56,7 @@ impl Study<'_> {
         } else {
             self.texts.title.clone()
         };
-        let faults = self.faults.iter().filter(|fault| fault.name != NO_FAULT).count();
+        let faults = self.drills();
         if faults == 0 {
             return title;
         }

@@ -7,6 +7,7 @@
 
 mod availability;
 mod blind_spots;
+pub(crate) mod changes;
 pub(crate) mod chart;
 #[doc(hidden)]
 pub mod charts;
@@ -34,6 +35,7 @@ pub mod spark;
 mod statistic;
 pub(crate) mod study;
 pub(crate) mod terminal;
+mod variants;
 pub(crate) mod verdict;
 
 use std::io::Write;

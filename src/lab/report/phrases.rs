@@ -8,6 +8,7 @@ use super::{blind_spots, study::Study, verdict::trials};
 use crate::base::tr;
 use crate::check::recovery::RunLength;
 use crate::lab::metric::Metric;
+use crate::rerun::drills::StandardFault;
 use crate::rerun::{BlindSpot, Evidence};
 use crate::support::report::grouped;
 
@@ -20,11 +21,18 @@ pub(super) fn situation(row: &Row, variant: &str) -> String {
 }
 
 /// Says what happens on the high side of a finding. The brackets have the low side's figure, unless
-/// it is free of the harm.
+/// it is free of the harm and the advice names it.
 pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
     let Finding { row, high, low, .. } = *finding;
     let scale = row.metric.scale();
     let measure = Measure::of(finding);
+    if row.fault.is_none()
+        && measure == Measure::Typical
+        && low.is_mostly_harmed()
+        && high.is_mostly_harmed()
+    {
+        return side_by_side(study, finding);
+    }
     let often = frequency(measure.count(row, high), high);
     let (amount, mut basis) = match measure {
         Measure::Typical if high.is_mostly_harmed() => {
@@ -43,10 +51,60 @@ pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
         };
         let name = study.name_in_sentence(low.point);
         basis = tr!("{basis}; {other} with {name}", "{basis}；{name} 为 {other}");
+    } else if !study.can_advise() {
+        let name = short_name(study, low.point);
+        basis = tr!("{basis}; none with {name}", "{basis}；{name} 则没有");
     }
     let name = study.name_in_sentence(high.point);
     let harm = under_fault(row, clause(study, row, high, &amount));
     tr!("With {name}, {harm} ({basis}).", "使用 {name} 时，{harm}（{basis}）。")
+}
+
+/// Gives the typical figure of both sides, in the order of the variants.
+fn side_by_side(study: &Study<'_>, finding: &Finding<'_>) -> String {
+    let mut sides = [finding.low, finding.high];
+    sides.sort_by_key(|side| side.variant);
+    let [first, second] = sides;
+    let [amount, other] = sides.map(|side| finding.row.metric.scale().cell(side.typical()));
+    let harm = capitalised(&clause(study, finding.row, first, &amount));
+    let name = study.name_in_sentence(first.point);
+    let other_name = short_name(study, second.point);
+    tr!(
+        "{harm} with {name}, and {other} with {other_name} (medians).",
+        "使用 {name} 时，{harm}；使用 {other_name} 时为 {other}（中位数）。"
+    )
+}
+
+/// Names a variant in a sentence that has already named the key of the only sweep.
+fn short_name(study: &Study<'_>, point: usize) -> String {
+    let name = study.name_in_sentence(point);
+    match name.split_once('=') {
+        Some((_, value)) if study.variant_keys().len() == 1 => value.into(),
+        _ => name,
+    }
+}
+
+/// Lists the worst harms of one side, whose variant is a fault.
+pub(super) fn harms_of(study: &Study<'_>, fault: &StandardFault, variant: usize) -> String {
+    const MAX_HARMS: usize = 2;
+    let mut clauses = Vec::new();
+    for row in study.scorecard.harms() {
+        let side = &row.sides[variant];
+        if side.harmed().len() > 0 {
+            let harm = clause(study, row, side, &row.metric.scale().cell(side.typical()));
+            let often = frequency(side.harmed().len(), side);
+            clauses.push(if side.is_mostly_harmed() {
+                harm
+            } else {
+                tr!("{harm} ({often})", "{harm}（{often}）")
+            });
+        }
+    }
+    clauses.truncate(MAX_HARMS);
+    if clauses.is_empty() {
+        clauses.push(tr!("no trial shows any harm", "各次试验都没有损失"));
+    }
+    tr!("If {}, {}.", "{}时，{}。", fault.text, clauses.join(&tr!(", and ", "，")))
 }
 
 /// Says what the trials of a side have met. In a comparison, no other side is known to differ.
@@ -102,7 +160,7 @@ pub(super) fn unreadable_dump(study: &Study<'_>) -> Option<String> {
 }
 
 /// Makes a sentence that says whether a clause holds for all variants, or names that of `point`.
-fn scoped(study: &Study<'_>, point: usize, is_general: bool, text: &str) -> String {
+pub(super) fn scoped(study: &Study<'_>, point: usize, is_general: bool, text: &str) -> String {
     if !study.is_comparison() {
         tr!("{}.", "{}。", capitalised(text))
     } else if is_general {
@@ -151,6 +209,7 @@ fn clause(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> String {
         }
         Metric::NoRecovery => tr!("writes never return", "写入始终无法恢复"),
         Metric::DataWiped => tr!("a shard loses all its data", "一个分片的数据全部丢失"),
+        Metric::NoNewClients => tr!("new clients find no master", "新客户端找不到主节点"),
         Metric::KeysLost => tr!("masters lose {amount} key{plural}", "丢失 {amount} 个键"),
         Metric::Lost => tr!("clients lose {amount} write{plural}", "丢失 {amount} 条写入"),
         Metric::TwoMasters => tr!("two masters accept writes for {amount}", "双主持续 {amount}"),
@@ -163,13 +222,20 @@ fn clause(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> String {
             "客户端 {client} 有 {amount} 写不进去"
         ),
         Metric::FailedShare => tr!("{amount} of the requests fail", "{amount} 的请求失败"),
+        Metric::FailedRequests if plural.is_empty() => {
+            tr!("{amount} request fails", "{amount} 个请求失败")
+        }
+        Metric::FailedRequests => tr!("{amount} requests fail", "{amount} 个请求失败"),
+        Metric::Unprotected if plural.is_empty() => {
+            tr!("{amount} master is unprotected", "{amount} 个主节点失去保护")
+        }
+        Metric::Unprotected => tr!("{amount} masters are unprotected", "{amount} 个主节点失去保护"),
         Metric::StaleReads => {
             tr!("clients get {amount} stale read{plural}", "读到 {amount} 次旧值")
         }
-        Metric::TimeToSync if is_harm => tr!(
-            "a full synchronisation leaves a replica behind for {amount}",
-            "全量同步使从节点有 {amount} 未同步"
-        ),
+        Metric::TimeToSync if is_harm => {
+            tr!("a replica is out of sync for {amount}", "从节点有 {amount} 未同步")
+        }
         Metric::NeedlessFailover => tr!("there is a needless failover", "发生不必要的故障转移"),
         Metric::LatencyMedian => tr!("a request takes {amount}", "请求用时 {amount}"),
         metric if metric.is_flag() => {

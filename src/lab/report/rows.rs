@@ -172,6 +172,7 @@ pub fn write_json_lines<T: Serialize>(
 /// fields go from the newest group of metrics to the oldest.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ColumnOrder {
+    is_since_model_22: bool,
     is_since_model_20: bool,
     is_of_experience: bool,
     needs_account: bool,
@@ -181,6 +182,7 @@ struct ColumnOrder {
 impl ColumnOrder {
     fn of(metric: &Metric) -> ColumnOrder {
         ColumnOrder {
+            is_since_model_22: metric.is_since_model_22(),
             is_since_model_20: metric.is_since_model_20(),
             is_of_experience: metric.is_of_experience(),
             needs_account: metric.needs_account(),

@@ -6,6 +6,7 @@ use super::experiment::Results;
 use super::labels::{ScenarioTexts, sweep_values};
 use super::rows::TrialRow;
 use super::scorecard::{Case, Scorecard};
+use super::variants::Variants;
 use crate::check::recovery::RunLength;
 use crate::lab::bounds::{PairedDifferences, Sample, Value};
 use crate::lab::experiment::run_length;
@@ -38,6 +39,7 @@ pub(crate) struct Study<'a> {
     /// The trials of each point of the grid.
     trials: Vec<&'a [TrialRow]>,
     pub(super) texts: ScenarioTexts,
+    pub(super) variants: Variants,
 }
 
 impl<'a> Study<'a> {
@@ -66,6 +68,7 @@ impl<'a> Study<'a> {
             courses: Vec::new(),
             trials,
             texts: ScenarioTexts::load(grid, provenance),
+            variants: Variants::of(grid, provenance),
             blind_spots: Vec::new(),
             unknown_rules: releases::no_verdict(&releases::unknown(grid, provenance)),
             sweep_values: grid.identity.sweeps.iter().map(sweep_values).collect(),
@@ -89,6 +92,18 @@ impl<'a> Study<'a> {
     /// Returns the fault of a point, in a review.
     pub(super) fn fault_at(&self, point: usize) -> Option<&'static StandardFault> {
         Some(self.faults[point.checked_rem(self.faults.len())?])
+    }
+
+    /// Returns the number of standard faults in a review.
+    pub(super) fn drills(&self) -> usize {
+        self.faults.iter().filter(|fault| fault.name != NO_FAULT).count()
+    }
+
+    /// Returns whether drills have measured the price of a gain. That takes both kinds of faults:
+    /// those that call for a failover, and those that are better waited out.
+    pub(super) fn can_advise(&self) -> bool {
+        let drills = || self.faults.iter().filter(|fault| fault.name != NO_FAULT);
+        drills().any(|fault| fault.is_brief) && drills().any(|fault| !fault.is_brief)
     }
 
     pub(crate) fn is_comparison(&self) -> bool {

@@ -11,6 +11,7 @@ use super::verdict::{self, Failures, trials};
 use super::{availability, course, format::capitalised};
 use crate::base::tr;
 use crate::lab::metric::{EndDependence, Metric};
+use crate::rerun::BlindSpot;
 use crate::support::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
 
 /// The number of lines with which a report begins.
@@ -201,19 +202,26 @@ pub(super) struct ReplayHint {
 
 /// Suggests replaying the trial with the worst harm, or else the first one that failed.
 pub(super) fn worst_trial(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<ReplayHint> {
-    if let Some(command) = replay_of_worst_harm(study, conclusion) {
-        return Some(ReplayHint {
-            intro: tr!("Replay the worst trial:", "回放最差的一次试验："),
-            command,
-        });
-    }
-    let command = replay_of_first_failure(study)?;
-    let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
-    Some(ReplayHint { intro, command })
+    let (intro, (point, seed)) = match trial_with_worst_harm(study, conclusion) {
+        Some(trial) => (tr!("Replay the worst trial:", "回放最差的一次试验："), trial),
+        None => (
+            tr!("Replay the first trial that failed:", "回放第一次未通过的试验："),
+            first_failed_trial(study)?,
+        ),
+    };
+    Some(ReplayHint { intro, command: study.replay_command(point, seed) })
+}
+
+/// Returns the point and the seed of the trial that a report suggests replaying.
+pub(crate) fn suggested_trial(study: &Study<'_>) -> Option<(usize, u64)> {
+    trial_with_worst_harm(study, &Conclusion::of(study)).or_else(|| first_failed_trial(study))
 }
 
 /// Prefers the harms in which the first sentence finds a difference, and then its other harms.
-fn replay_of_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<String> {
+fn trial_with_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<(usize, u64)> {
+    if study.blind_spots.contains(&BlindSpot::NeverForms) {
+        return None;
+    }
     let mut rows = Vec::new();
     for Exhibit { row, finding } in &conclusion.first().exhibits {
         if finding.is_some_and(|finding| finding.strength >= Strength::Suspected) {
@@ -225,13 +233,13 @@ fn replay_of_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Optio
     rows.retain(|row| row.is_judged() && row.role != Role::Cost);
     let (side, amount) = rows.into_iter().find_map(highest)?;
     let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
-    Some(study.replay_command(side.point, seed))
+    Some((side.point, seed))
 }
 
-fn replay_of_first_failure(study: &Study<'_>) -> Option<String> {
+fn first_failed_trial(study: &Study<'_>) -> Option<(usize, u64)> {
     study.checked_points().into_iter().find_map(|point| {
         let failed = study.trials(point).iter().find(|row| !row.ok)?;
-        Some(study.replay_command(point, failed.seed))
+        Some((point, failed.seed))
     })
 }
 

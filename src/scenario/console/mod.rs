@@ -16,7 +16,7 @@ mod completion;
 pub(crate) mod files;
 pub(crate) mod launch;
 pub mod save;
-mod scenario_text;
+pub(crate) mod scenario_text;
 pub(crate) mod shell;
 pub mod steps;
 pub(crate) mod time;

@@ -48,6 +48,8 @@ pub(crate) struct Strip {
     pub values: Vec<f64>,
     /// The number of trials that have no place on the axis, because they never recovered.
     pub endless: usize,
+    /// The 95% interval of the typical value.
+    pub interval: Option<(f64, f64)>,
     /// A note is left out if an earlier one is in its way.
     pub notes: Vec<StripNote>,
     pub is_worse: bool,
@@ -172,6 +174,10 @@ impl Strip {
     }
 
     fn draw(&self, canvas: &Canvas<'_, '_>, area: Area, ruler: &Ruler, lane: Lane) {
+        if let Some((low, high)) = self.interval {
+            let corner = (ruler.pixel_of(low) - 1.0, lane.top());
+            canvas.rectangle(corner, (ruler.pixel_of(high) + 1.0, lane.bottom()), INK.mix(0.15));
+        }
         let step = self.values.len().div_ceil(MAX_DOTS).max(1);
         for (index, &value) in self.values.iter().rev().step_by(step).enumerate() {
             let colour = if value > 0.0 { self.colour() } else { SOFT };

@@ -15,7 +15,7 @@ use super::sheets::usual_phases;
 use super::statistic::Measure;
 use super::study::Study;
 use super::{Scale, blind_spots, course, dots};
-use crate::base::tr;
+use crate::base::{listed, tr};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
 use crate::trace::phase::Phase;
@@ -35,6 +35,12 @@ pub(crate) fn slide(study: &Study<'_>) -> String {
 pub(super) fn signed(study: &Study<'_>, mut chart: Chart) -> String {
     if let Some(scope) = blind_spots::scope(study).filter(|it| !chart.title.contains(it)) {
         chart.caption = tr!("{} {scope}", "{}{scope}", chart.caption);
+    }
+    if let Some(differences) = study.variants.describe() {
+        chart.caption = tr!("{differences} {}", "{differences}{}", chart.caption);
+    }
+    if !study.variants.servers.is_empty() {
+        chart.subtitle = tr!("{}: {}", "{}：{}", listed(&study.variants.servers), chart.subtitle);
     }
     chart.svg_with_footer(&Origin::of(study).with_command())
 }
@@ -63,7 +69,10 @@ pub(crate) fn is_about_requests(asked: &[Metric]) -> bool {
 }
 
 fn is_visible_in_requests(exhibit: &Exhibit<'_>) -> bool {
-    matches!(exhibit.row.metric, Metric::FailedShare | Metric::Downtime | Metric::Gap)
+    matches!(
+        exhibit.row.metric,
+        Metric::FailedShare | Metric::FailedRequests | Metric::Downtime | Metric::Gap
+    )
 }
 
 /// Draws the requests over time. `None` if none failed, or their courses are not known.
@@ -116,7 +125,7 @@ fn histogram(study: &Study<'_>, row: &Row, title: String) -> Chart {
 }
 
 pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
-    let title = if row.metric == Metric::FailedShare && row.role == Role::Harm {
+    let title = if row.metric == Metric::FailedRequests && row.role == Role::Harm {
         tr!("Requests that failed, hung or were lost", "失败、挂起或丢失的请求")
     } else {
         capitalised(&scorecard::label(study, row))

@@ -25,11 +25,12 @@ pub(super) fn harms(cases: &[Case<'_>], trials: &[&Metrics]) -> Vec<Metric> {
             HarmKind::Downtime if has_downtime => vec![Metric::Downtime],
             HarmKind::Downtime => vec![Metric::FirstFailover],
             HarmKind::StuckClient => {
-                [gaps(cases), vec![Metric::FailedShare, Metric::StaleReads]].concat()
+                let requests = vec![Metric::FailedRequests, Metric::StaleReads];
+                [vec![Metric::NoNewClients], gaps(cases), requests].concat()
             }
-            HarmKind::OutOfSync => vec![Metric::TimeToSync],
+            HarmKind::OutOfSync => vec![Metric::Unprotected, Metric::TimeToSync],
             HarmKind::Failovers => vec![Metric::NeedlessFailover],
-            // The share of failed requests has the first, and the second is a cost.
+            // The failed requests have the first, and the second is a cost.
             HarmKind::Slots | HarmKind::Latency => Vec::new(),
         });
     }
@@ -56,7 +57,8 @@ fn gaps(cases: &[Case<'_>]) -> Vec<Metric> {
 /// Returns the metrics that are no harms, but that an experiment can be about.
 pub(super) fn figures(trials: &[&Metrics]) -> Vec<Metric> {
     let has = |metric: Metric| trials.iter().any(|trial| metric.is_positive(trial));
-    let mut metrics = vec![Metric::TwoMasters, Metric::StaleAge, Metric::Failovers];
+    let mut metrics =
+        vec![Metric::TwoMasters, Metric::StaleAge, Metric::Failovers, Metric::FailedShare];
     if has(Metric::FullSyncs) {
         metrics.extend([Metric::FullSyncs, Metric::OutputBuffer]);
     }
@@ -81,6 +83,7 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
             point,
             trials: rows.iter().filter_map(amount).collect(),
             has_run: !rows.is_empty(),
+            has_formed: !rows.iter().all(|row| metric::never_forms(&row.metrics)),
         });
     }
     Row { metric: metric.clone(), role, fault: case.fault, sides, significance: SIGNIFICANCE }
@@ -97,6 +100,7 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
             case.fault.is_none() && !trials.any(|row| Metric::Lost.is_positive(&row.metrics))
         }
         Metric::NeedlessFailover => case.fault.is_some_and(|fault| fault.is_brief),
+        Metric::NoNewClients => trials.any(|row| metric.is_positive(&row.metrics)),
         // A client that rarely writes has long gaps.
         Metric::Gap | Metric::GapOf(_) => trials.any(has_trouble),
         // Every restart needs a short synchronisation.
@@ -117,18 +121,30 @@ fn has_trouble(row: &TrialRow) -> bool {
         || metric::never_recovers(&row.metrics)
 }
 
-/// Returns the share of the writes that were lost, or still wait for their reply at the end.
-fn futile_share(metrics: &Metrics) -> f64 {
+/// Counts the requests that failed, and the writes that were lost. Some libraries never give up, so
+/// in a trial that does not recover, the writes that hang count too.
+fn futile_requests(metrics: &Metrics) -> Option<Value> {
+    Metric::FailedShare.get(metrics)?;
     let count = |metric: Metric| metric.get(metrics).unwrap_or(0.0);
-    let ended = [Metric::WritesAcked, Metric::WritesRefused, Metric::WritesUnknown];
-    let sent = count(Metric::WritesSent);
-    let unanswered = (sent - ended.map(count).iter().sum::<f64>()).max(0.0);
-    (unanswered + count(Metric::Lost)) / sent.max(1.0)
+    let failed_writes = count(Metric::WritesRefused) + count(Metric::WritesUnknown);
+    // Trials before model 22 have only counted the writes.
+    let futile = Metric::FailedRequests.get(metrics).unwrap_or(failed_writes) + count(Metric::Lost);
+    if metric::has_recovered(metrics) {
+        return Some(Value::Exact(futile));
+    }
+    let hanging = count(Metric::WritesSent) - count(Metric::WritesAcked) - failed_writes;
+    Some(Value::AtLeast(futile + hanging.max(0.0)))
 }
 
 /// Returns the harm that a metric measures in a trial.
 fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
     match (metric, row.value(metric)) {
+        // All else has recovered, so the replica is not waiting for a master.
+        (Metric::TimeToSync, Some(open @ Value::AtLeast(_)))
+            if metric::has_recovered(&row.metrics) =>
+        {
+            Some(open)
+        }
         // A partial synchronisation only follows an outage, and takes no time of its own.
         (Metric::TimeToSync, Some(_)) if !Metric::FullSyncs.is_positive(&row.metrics) => {
             Some(Value::Exact(0.0))
@@ -136,10 +152,7 @@ fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
         (Metric::TimeToSync, Some(Value::Exact(time))) => {
             Some(Value::Exact(Metric::TimeToFullSync.get(&row.metrics).unwrap_or(time)))
         }
-        // Some libraries never give up, so their requests hang and do not fail.
-        (Metric::FailedShare, Some(share)) if has_trouble(row) => {
-            Some(Value::Exact((share.low() + futile_share(&row.metrics)).min(1.0)))
-        }
+        (Metric::FailedRequests, _) => futile_requests(&row.metrics),
         (Metric::FirstFailover, None) => Some(Value::Exact(0.0)),
         (_, value) => value,
     }

@@ -56,7 +56,7 @@ impl Scorecard {
     }
 
     pub fn with_role(&self, role: Role) -> Vec<&Row> {
-        self.rows.iter().filter(|row| row.role == role).collect()
+        self.rows.iter().filter(|row| row.role == role && !row.is_hidden()).collect()
     }
 
     /// Returns the harms that some trial has.

@@ -1,6 +1,6 @@
 //! One metric in all variants.
 
-use crate::lab::bounds::{NOTICEABLE, Sample, Value};
+use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
 use crate::rerun::drills::StandardFault;
 use crate::rerun::{BlindSpot, Evidence};
@@ -36,6 +36,8 @@ pub(crate) struct Side {
     pub trials: Vec<Amount>,
     /// Whether the variant has any trials, with or without the metric.
     pub has_run: bool,
+    /// Whether its deployment has formed in any of them.
+    pub has_formed: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -55,6 +57,8 @@ impl Side {
             Evidence::Seen(harmed)
         } else if !self.has_run {
             Evidence::NotMeasured(BlindSpot::NotRun)
+        } else if !self.has_formed {
+            Evidence::NotMeasured(BlindSpot::NeverForms)
         } else if self.trials.is_empty() {
             Evidence::NotMeasured(BlindSpot::NoWriter)
         } else if !self.trials.iter().all(|amount| amount.is_final) {
@@ -119,6 +123,12 @@ impl Row {
         self.role != Role::Figure && self.metric.is_harm()
     }
 
+    /// Returns whether only programs get the row. People get the number of failed requests, which
+    /// does not depend on the length of a trial.
+    pub fn is_hidden(&self) -> bool {
+        self.metric == Metric::FailedShare && self.role == Role::Figure
+    }
+
     pub fn is_about_losses(&self) -> bool {
         matches!(
             self.metric,
@@ -151,12 +161,6 @@ impl Row {
         if is_endless { f64::INFINITY } else { amount.value.low() }
     }
 
-    /// Returns the share by which two values may differ, and still be the same.
-    pub(super) fn tolerance(&self) -> f64 {
-        // A drill ends when it has recovered, and a shorter run has a higher share of failures.
-        if self.metric == Metric::FailedShare && self.fault.is_some() { 0.25 } else { NOTICEABLE }
-    }
-
     /// Returns the smallest difference that counts as one, in the metric's unit (ms for times).
     pub(super) fn resolution(&self) -> f64 {
         match self.metric {
@@ -170,6 +174,7 @@ impl Row {
             Metric::TimeToSync => 500.0,
             Metric::LatencyMedian => 0.1,
             Metric::Lost | Metric::LostOf(_) | Metric::StaleReads => 0.5,
+            Metric::FailedRequests => 2.0,
             Metric::FailedShare => 1e-4,
             Metric::OutputBuffer => 1e6,
             _ => 0.0,

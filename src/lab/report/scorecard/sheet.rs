@@ -122,14 +122,14 @@ pub(super) fn verdict_cell(study: &Study<'_>, row: &Row, side: &Side) -> (Tone, 
 pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
     match (&row.metric, row.role) {
         (Metric::NoRecovery, _) => tr!("never recovers", "始终未恢复"),
+        (Metric::NoNewClients, _) => tr!("no new clients", "新客户端连不上"),
         (Metric::DataWiped, _) => tr!("data wiped", "数据被清空"),
         (Metric::TwoMasters, Role::Harm | Role::Figure) => tr!("two masters", "双主"),
-        (Metric::FailedShare, Role::Harm) => tr!("failed requests", "失败的请求"),
         (Metric::NeedlessFailover, _) => tr!("needless failover", "不必要的故障转移"),
         (Metric::Downtime, _) if !study.asked_metrics.contains(&Metric::Outage) => {
             Metric::Outage.label()
         }
-        (Metric::TimeToSync, Role::Harm) => tr!("full resync", "全量同步"),
+        (Metric::TimeToSync, Role::Harm) => tr!("out of sync", "从节点未同步"),
         (metric, _) => study.label(metric),
     }
 }
@@ -180,7 +180,7 @@ fn is_listed(study: &Study<'_>, conclusion: &Conclusion<'_>, row: &Row) -> bool 
     if is_needed(conclusion, row) {
         return true;
     }
-    if !study.asked_metrics.is_empty() {
+    if !study.asked_metrics.is_empty() || row.is_hidden() {
         return false;
     }
     match (&row.metric, row.role) {

@@ -133,10 +133,11 @@ fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
 
 /// Says why `--fail-if-worse` fails, if it does. It only passes on evidence.
 pub(crate) fn objection(study: &Study<'_>) -> Option<String> {
+    let is_unformed = study.blind_spots.contains(&BlindSpot::NeverForms);
     let reason = match study.scorecard.first_worse() {
         _ if study.unknown_rules.is_some() => tr!("There is no verdict.", "没有结论。"),
-        Some(finding) => contrast(study, &finding),
-        None => blind_spots::scope(study)?,
+        Some(finding) if !is_unformed => contrast(study, &finding),
+        _ => blind_spots::scope(study)?,
     };
     Some(tr!("--fail-if-worse fails. {reason}", "--fail-if-worse 未通过。{reason}"))
 }
