@@ -57,6 +57,7 @@ pub mod serve;
 mod servers;
 mod signature;
 pub mod slot;
+mod stored_trial;
 mod typed;
 mod unused;
 mod usage_error;

@@ -2,10 +2,11 @@
 
 use std::{path::Path, sync::Arc};
 
-use super::options::parse_version;
+use super::{options::parse_version, stored_trial};
 use crate::base::{Error, tr};
 use crate::check::recovery::RunLength;
-use crate::lab::experiment::run_length;
+use crate::lab::experiment::{SCENARIO, run_length};
+use crate::lab::store;
 use crate::redis::rules::Version;
 use crate::scenario::{
     self, Directives, Loaded, Source, vary::Setting, vary::try_varied_text, vary::vary_staged,
@@ -43,6 +44,10 @@ impl Overrides {
     /// Returns the text of a scenario with the options applied, for pages and saved runs.
     pub fn apply(&self, mut source: Source, directives: Directives) -> Result<Source, Error> {
         let mut settings = self.settings();
+        if store::folder_at(Path::new(&source.shown)).is_some() {
+            // That has chosen the source.
+            settings.retain(|setting| setting.key != SCENARIO);
+        }
         if settings.is_empty() {
             return Ok(source);
         }
@@ -81,9 +86,15 @@ impl Overrides {
         run_length(&source.text, &self.set)
     }
 
-    /// Loads a file or a built-in scenario, and applies the options to all but its `source`.
+    /// Loads a file, a built-in scenario or a trial of a stored experiment, and applies the options
+    /// to all but its `source`.
     pub fn load(&self, file: &Path, directives: Directives) -> Result<Loaded, Error> {
-        let mut loaded = Loaded::load_with(file, &self.settings(), directives)?;
+        let mut loaded = match store::folder_at(file) {
+            Some(dir) if scenario::built_in_named(file).is_none() => {
+                stored_trial::load(dir, &self.settings(), directives)?
+            }
+            _ => Loaded::load_with(file, &self.settings(), directives)?,
+        };
         if let Some(version) = self.version {
             // Also nodes that have a version of their own.
             Arc::make_mut(&mut loaded.scenario.plan).set_version(version);

@@ -46,8 +46,8 @@ use reruns::Reruns;
 ))]
 pub struct ExplainArgs {
     #[arg(value_name = "FILE", help = tr!(
-        "Scenario file, or name of a built-in scenario",
-        "场景文件，或内置场景的名称"
+        "Scenario file, name of a built-in scenario, or folder of an experiment",
+        "场景文件、内置场景的名称，或实验的目录"
     ))]
     file: PathBuf,
     #[arg(long, value_name = "N", help = tr!(

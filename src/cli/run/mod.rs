@@ -36,8 +36,8 @@ use crate::world::World;
 ))]
 pub struct RunArgs {
     #[arg(value_name = "FILE", help = tr!(
-        "Scenario file, or name of a built-in scenario or lesson",
-        "场景文件，或内置场景、课程的名字"
+        "Scenario file, name of a built-in scenario or lesson, or folder of an experiment",
+        "场景文件，内置场景、课程的名字，或实验的目录"
     ))]
     file: PathBuf,
     #[arg(long, value_name = "N", help = tr!(

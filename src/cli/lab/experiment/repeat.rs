@@ -5,15 +5,16 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use super::trials::run_trials;
-use crate::base::{Error, error, text, tr};
+use crate::base::{Bilingual, Error, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::lab::outputs::Finished;
 use crate::cli::lab::{LabArgs, no_trials_error};
 use crate::cli::output;
+use crate::lab::earlier_rules::release_with;
 use crate::lab::experiment::{Experiment, Grid, Shard};
 use crate::lab::provenance::{MODEL, Provenance};
 use crate::lab::remaining::Progress;
-use crate::lab::report::{rows::TrialRow, verdict::trials};
+use crate::lab::report::{changes::changed_figures, rows::TrialRow, verdict::trials};
 use crate::lab::{restored, store};
 use crate::support::files::path_error;
 use crate::support::report::grouped;
@@ -41,6 +42,7 @@ pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, E
         return Ok(Exit::Interrupted.into());
     }
     let changed = changed_trials(&experiment, &stored.rows, &rows);
+    let figures = changed_figures(&experiment.grid, &stored.provenance, [&stored.rows, &rows]);
     let finished = Finished {
         grid: &experiment.grid,
         provenance: &stored.provenance.clone().simulated(),
@@ -62,21 +64,34 @@ pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, E
         return Ok(code);
     };
     let some = grouped(changed.len());
-    let model = stored.provenance.model.filter(|&model| model != MODEL);
-    let help = model.map(|model| {
-        text!(
-            "they ran on model {model}, and this is model {MODEL}",
-            "它们使用的是模型 {model}，现在是模型 {MODEL}"
-        )
-    });
-    output::warn(
-        error!(
-            "not identical: {some} of {all} changed, first seed {seed} of `{variant}`",
-            "结果不同：{all}中有 {some} 次变了，首先是 `{variant}` 的种子 {seed}"
-        )
-        .with_optional_help(help),
+    let mut message = tr!(
+        "not identical: {some} of {all} changed, first seed {seed} of `{variant}`",
+        "结果不同：{all}中有 {some} 次变了，首先是 `{variant}` 的种子 {seed}"
     );
+    for line in figures {
+        message += &format!("\n{line}");
+    }
+    output::warn(Error::new(message).with_optional_help(other_model_help(&stored.provenance)));
     Ok(Exit::Found.into())
+}
+
+/// Names the release that wrote the trials, if it had another model.
+fn other_model_help(provenance: &Provenance) -> Option<Bilingual> {
+    let model = provenance.model.filter(|&model| model != MODEL)?;
+    Some(match release_with(model) {
+        Some((release, commit)) => text!(
+            "they ran on model {model}, and this is model {MODEL}. Slotscope {release} (commit \
+             {commit}) repeats them exactly",
+            "它们使用的是模型 {model}，现在是模型 {MODEL}。用 Slotscope {release}（提交 {commit}）可以原样重做"
+        ),
+        None => {
+            let release = provenance.release.as_deref().unwrap_or("?");
+            text!(
+                "Slotscope {release} ran them on model {model}, and this is model {MODEL}",
+                "它们是 Slotscope {release} 用模型 {model} 运行的，现在是模型 {MODEL}"
+            )
+        }
+    })
 }
 
 fn check_options(args: &LabArgs) -> Result<(), Error> {

@@ -1,0 +1,88 @@
+//! Lets `run`, `explain` and `play` replay a trial from the folder of an experiment.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::output;
+use crate::base::{Error, error, text, tr};
+use crate::check::recovery::RunLength;
+use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION, run_length};
+use crate::lab::provenance::MODEL;
+use crate::lab::report::{experiment::Results, study::Study, terminal::suggested_trial};
+use crate::lab::{earlier_rules, remaining::RESAMPLES, restored, store};
+use crate::scenario::console::scenario_text::with_key;
+use crate::scenario::vary::{Setting, try_varied_text};
+use crate::scenario::{self, Directives, Loaded, Source};
+use crate::support::files::path_error;
+
+/// Loads the trial that the report suggests. The `chosen` settings replace its own, and
+/// `scenario=NAME` among them chooses the file. The source has all other settings in its text.
+pub(super) fn load(
+    dir: &Path,
+    chosen: &[Setting],
+    directives: Directives,
+) -> Result<Loaded, Error> {
+    let stored = store::try_merge_with_notes(&[dir.into()])?;
+    let provenance = &stored.provenance;
+    let grid = Grid::try_new(provenance.identity.clone())?;
+    let results = Results::new(&grid, stored.rows, RESAMPLES);
+    let suggested = suggested_trial(&Study::new(&results, provenance, &[]));
+    let (point, seed) = suggested.unwrap_or((0, grid.identity.first_seed));
+    output::note(tr!(
+        "without --seed and --set, this is the worst trial: seed {seed} of `{}`",
+        "不加 --seed 和 --set 时，回放的是最差的试验：`{}` 的种子 {seed}",
+        grid.points[point].label
+    ));
+
+    let scratch = tempfile::tempdir().map_err(|e| path_error(&std::env::temp_dir(), &e))?;
+    let mut sources = restored::sources(provenance, &grid, scratch.path())?;
+    let mut source =
+        sources.swap_remove(chosen_file(&grid, chosen)?.unwrap_or(grid.scenario_of(point)));
+    let mut own = grid.settings(point);
+    own.retain(|it| it.key != SERVER && chosen.iter().all(|other| other.key != it.key));
+    for setting in own.iter_mut().filter(|setting| setting.key == VERSION_OPTION) {
+        setting.key = "version".into();
+    }
+    source.text = try_varied_text(&source.name, &source.text, &own, directives)?;
+    source.text = with_key(&self_contained(&source, directives)?, "seed", &seed.to_string());
+    source.shown = dir.display().to_string();
+
+    let chosen = Vec::from_iter(chosen.iter().filter(|it| it.key != SCENARIO).cloned());
+    let mut loaded = Loaded::read_with(source, &chosen, directives)?;
+    if let Some(model) = provenance.model.filter(|&model| model != MODEL) {
+        let plan = Arc::make_mut(&mut loaded.scenario.plan);
+        earlier_rules::restore(plan, model, &[own, chosen].concat());
+        loaded.scenario.model = Some(model);
+    }
+    Ok(loaded)
+}
+
+/// Returns the index of the file that `scenario=NAME` names, if there is such a setting.
+fn chosen_file(grid: &Grid, chosen: &[Setting]) -> Result<Option<usize>, Error> {
+    let Some(Setting { value, .. }) = chosen.iter().find(|it| it.key == SCENARIO) else {
+        return Ok(None);
+    };
+    let names = match grid.sweep_of_scenarios() {
+        Some(sweep) => sweep.values.clone(),
+        None => vec![grid.identity.scenario.clone()],
+    };
+    let index = names.iter().position(|name| name == value || format!("{name}.toml") == *value);
+    let all = names.join(", ");
+    index.map(Some).ok_or_else(|| {
+        error!("the experiment has no scenario `{value}`", "实验中没有场景 `{value}`")
+            .with_help(text!("it has {all}", "它的场景有 {all}"))
+    })
+}
+
+/// Returns the text of a scenario with the settings of its configuration files in their place.
+fn self_contained(source: &Source, directives: Directives) -> Result<String, Error> {
+    if scenario::named(source)?.is_empty() {
+        return Ok(source.text.clone());
+    }
+    let text = scenario::write(&Loaded::read(source.clone(), directives)?.scenario)?;
+    if run_length(&source.text, &[]) == RunLength::Fixed {
+        return Ok(text);
+    }
+    let no_end = Setting { key: "end".into(), value: scenario::vary::OFF.into() };
+    try_varied_text(&source.name, &text, &[no_end], directives)
+}
