@@ -52,6 +52,7 @@ pub(super) fn add(
             add_causes(report, summary, slowest);
             add_obstacles(report, w, slowest);
         }
+        Some(slowest) if !ending.is_alarming() => add_obstacles(report, w, slowest),
         None if summary.lost.len() <= 1 || report.is_verbose() => add_moments(report, w, summary),
         _ => {}
     }

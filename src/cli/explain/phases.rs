@@ -12,6 +12,8 @@ use crate::trace::phase::Phase;
 enum Share {
     Command,
     Detection,
+    /// The failure had been noticed, but too few could confirm it.
+    Agreement,
     Retry,
     Election,
     HandOver,
@@ -24,7 +26,8 @@ pub(super) fn share_sentence(recap: &Recap) -> Option<String> {
     let what = match share {
         Share::Command => tr!("Waiting for the command", "等待命令"),
         Share::Detection => tr!("Detecting the failure", "发现故障"),
-        Share::Retry => tr!("Waiting for another election", "等待再次选举"),
+        Share::Agreement => tr!("Waiting for enough nodes to agree", "等待足够多的节点同意"),
+        Share::Retry => tr!("Failed attempts and their pauses", "失败的尝试及其后的等待"),
         Share::Election => tr!("The election", "选举"),
         Share::HandOver => tr!("Handing over", "交接"),
         Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
@@ -36,8 +39,11 @@ pub(super) fn share_sentence(recap: &Recap) -> Option<String> {
 
 fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
     let mut shares: BTreeMap<Share, Dur> = BTreeMap::new();
-    for time in recap.shown_phases() {
+    let phases = recap.shown_phases();
+    let silence = phases.iter().find(|time| time.phase == Phase::Silence).map(|it| it.length());
+    for time in phases {
         let share = match time.phase {
+            Phase::Agreement if silence.is_some_and(|it| it < time.length()) => Share::Agreement,
             Phase::Silence | Phase::Agreement | Phase::Detection => Share::Detection,
             Phase::Wait => Share::Command,
             Phase::FailedAttempt => Share::Retry,
