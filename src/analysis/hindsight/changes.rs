@@ -46,9 +46,12 @@ impl Changes {
         self.add_together(vec![setting(key, value)], aim);
     }
 
-    /// Adds a change with which a master needs a replica, also after a failover.
-    fn add_needing_a_replica(&mut self, mut settings: Vec<Setting>) {
-        settings.extend(self.second_replica.clone());
+    /// Adds a change with which a master needs a replica, also after a failover. It is also tried
+    /// alone, because a new replica may not be possible, or may stand in the wrong place.
+    fn add_needing_a_replica(&mut self, settings: Vec<Setting>) {
+        if let Some(replica) = self.second_replica.clone() {
+            self.add_together([settings.clone(), vec![replica]].concat(), LostWrites);
+        }
         self.add_together(settings, LostWrites);
     }
 

@@ -98,7 +98,8 @@ fn best_first(mut helps: Vec<Help>) -> Vec<Help> {
     helps.retain(|help| !all.iter().any(|simpler| help.adds_nothing_to(simpler)));
     helps.sort_by_key(|help| {
         let is_bad_trade = help.price.is_some_and(|price| price.kind < help.gain);
-        (help.gain, is_bad_trade, help.harm.amount(help.gain.measured_as()).weight())
+        let left = help.harm.amount(help.gain.measured_as()).weight();
+        (help.gain, is_bad_trade, left, help.harm.amount(HarmKind::LostWrites).is_notable)
     });
     let mut best: Vec<Help> = Vec::new();
     let mut rest = Vec::new();

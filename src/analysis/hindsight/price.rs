@@ -50,18 +50,31 @@ pub(super) struct PairedRuns<'a> {
 impl PairedRuns<'_> {
     /// Returns the worst harm that has grown on average, be it only by chance.
     pub fn suspect(&self) -> Option<Price> {
-        self.worst_rise(|_| 0)
+        self.worst_rise(|kind| self.differences(kind).is_loss(0))
     }
 
     /// Returns the worst harm that has grown. A price needs less proof than a gain, because it is
     /// worse to hide one than to name one too many.
     pub fn price(&self) -> Option<Price> {
-        self.worst_rise(|kind| if kind <= HarmKind::LostWrites { 1 } else { 2 })
+        self.worst_rise(|kind| {
+            let errors = if kind <= HarmKind::LostWrites { 1 } else { 2 };
+            self.differences(kind).is_loss(errors) && !self.was_spared_once(kind)
+        })
     }
 
-    /// Returns the worst harm that has grown by more than this many standard errors.
-    fn worst_rise(&self, errors: fn(HarmKind) -> i64) -> Option<Price> {
-        let kind = self.kinds().find(|&kind| self.differences(kind).is_loss(errors(kind)))?;
+    /// Returns whether a harm has only grown with one seed, to what the unchanged plan has with
+    /// most others.
+    fn was_spared_once(&self, kind: HarmKind) -> bool {
+        let pairs = self.amounts(kind);
+        let grown =
+            Vec::from_iter(pairs.iter().filter(|(before, after)| is_reduced(*after, *before)));
+        let [&(_, after)] = grown[..] else { return false };
+        let as_bad = pairs.iter().filter(|(before, _)| !is_reduced(after, *before));
+        2 * as_bad.count() > pairs.len()
+    }
+
+    fn worst_rise(&self, has_grown: impl Fn(HarmKind) -> bool) -> Option<Price> {
+        let kind = self.kinds().find(|&kind| has_grown(kind))?;
         let mut grown = self.amounts(kind);
         grown.retain(|(before, after)| after.weight() > before.weight());
         // A slight rise would misstate a price that other seeds have set.
@@ -88,13 +101,19 @@ impl PairedRuns<'_> {
             // A shorter outage can have more slots down on average, and be no worse for that. It
             // can also leave a client waiting as long as before, which then counts as stuck.
             HarmKind::Slots => false,
-            HarmKind::StuckClient if self.gain.measured_as() == HarmKind::Downtime => false,
+            HarmKind::StuckClient if self.shortens_outage() => false,
             HarmKind::Failovers => {
                 matches!(self.occasion, Occasion::Drill(fault) if fault.is_brief)
             }
             HarmKind::Latency => true,
             _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
         })
+    }
+
+    fn shortens_outage(&self) -> bool {
+        let pairs = self.amounts(HarmKind::Downtime);
+        self.gain.measured_as() == HarmKind::Downtime
+            || pairs.into_iter().all(|(before, after)| is_reduced(before, after))
     }
 
     fn differences(&self, kind: HarmKind) -> Differences {

@@ -31,10 +31,14 @@ pub(crate) fn no_help_text(hindsight: &Hindsight) -> String {
 
 pub(crate) fn gain_text(before: &Harm, help: &Help) -> String {
     let gain = reduction_text(before, help);
-    if help.gain.measured_as() == HarmKind::Downtime {
-        with_stuck_client(gain, &help.harm)
-    } else {
-        gain
+    let lost = help.harm.amount(HarmKind::LostWrites);
+    match help.gain.measured_as() {
+        HarmKind::Downtime => with_stuck_client(gain, &help.harm),
+        HarmKind::LostData if lost.is_notable => {
+            let lost = amount_text(HarmKind::LostWrites, lost);
+            tr!("{gain}. Lost writes: {lost}", "{gain}，但仍丢失 {lost} 次写入")
+        }
+        _ => gain,
     }
 }
 

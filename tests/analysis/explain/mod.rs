@@ -13,6 +13,7 @@ transcripts![
     answer,
     by_command,
     causes,
+    complete_causes,
     held_up,
     leftovers,
     lost_writes,
