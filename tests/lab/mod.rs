@@ -6,10 +6,13 @@ mod catalogue;
 mod compare;
 mod ends;
 mod evidence;
+mod fatal_losses;
 mod folder;
 #[cfg_attr(not(target_os = "linux"), path = "../support/needs_linux.rs")]
 mod interrupted;
+mod longer_trials;
 mod model;
+mod mutation;
 mod offered;
 mod older_trials;
 mod outages;
@@ -42,6 +45,8 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     harms,
     metrics,
+    #[ignore = "slow: .ci/run long"]
+    next_failure,
     options,
     outage_reports,
     parts,
