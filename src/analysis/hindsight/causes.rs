@@ -53,6 +53,12 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
         if kind == HarmKind::LostWrites && steps.is_empty() {
             // Another fault may only lose as many writes in another way.
             search.add_redundant(&mut steps, &suspects, &|costs: &Costs| costs.lost(main_loss))?;
+            // A fault that cuts a loss short is no cause of it, even if it changes its mechanism.
+            for step in std::mem::take(&mut steps) {
+                if !is_reduced(search.amount(&[step], &amount)?, harm.amount(kind)) {
+                    steps.push(step);
+                }
+            }
         } else {
             search.add_redundant(&mut steps, &suspects, &amount)?;
         }
