@@ -33,6 +33,8 @@ pub struct StandardFault {
     pub during: Option<&'static StandardFault>,
     /// Whether it is better to wait for its end than to fail over.
     pub is_brief: bool,
+    /// Whether it needs two independent failures, so that only grave harms count.
+    pub is_rare: bool,
     suits: fn(&Plan) -> bool,
 }
 
@@ -45,6 +47,7 @@ pub const KILL: StandardFault = StandardFault {
     lasts: None,
     during: None,
     is_brief: false,
+    is_rare: false,
     suits: |_| true,
 };
 
@@ -174,6 +177,7 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "with-replica",
         text: localized("master and replica die", "主节点和从节点同时宕机"),
+        is_rare: true,
         victims: &[MASTER_BY_SEED, REPLICA],
         lasts: Some(Dur::secs(60)),
         suits: has_replicas,
@@ -182,6 +186,7 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "two-nodes",
         text: localized("two nodes are killed", "两个节点被杀死"),
+        is_rare: true,
         victims: &["any 2 nodes"],
         lasts: Some(Dur::secs(60)),
         suits: |plan| data_nodes(plan).count() > 2,
@@ -191,6 +196,7 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "late-election",
         text: localized("an election is held up", "选举被耽搁"),
+        is_rare: true,
         victims: &[ALL_REPLICAS],
         at: Dur::secs(6),
         // With the usual validity factor, their data is not too old after this.
@@ -202,6 +208,7 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "failed-attempt",
         text: localized("a first failover fails", "第一次故障转移失败"),
+        is_rare: true,
         at: Dur::secs(6),
         // Even with the default timeout, the sentinels find no replica at first.
         during: Some(&StandardFault {
@@ -223,6 +230,7 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "swapped-blackout",
         text: localized("power fails with roles swapped", "故障转移后全部断电"),
+        is_rare: true,
         during: Some(&StandardFault { lasts: Some(Dur::secs(40)), ..KILL }),
         suits: has_replicas,
         ..BLACKOUT

@@ -92,7 +92,12 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
 /// Returns false for a figure that is not zero even if nothing is wrong, unless something is.
 pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
     let mut trials = case.variants.iter().flat_map(|(_, rows)| *rows);
+    let is_rare = case.fault.is_some_and(|fault| fault.is_rare);
     match metric {
+        Metric::FailedRequests | Metric::StaleReads | Metric::Gap | Metric::GapOf(_) if is_rare => {
+            false
+        }
+        Metric::Lost if is_rare => !loses_only_what_others_refuse(case),
         // The row of wiped data says it better.
         Metric::KeysLost => !trials.any(|row| Metric::MastersWiped.is_positive(&row.metrics)),
         // A second master shows that other clients than these would have lost writes.
@@ -112,6 +117,18 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
         }),
         _ => true,
     }
+}
+
+/// Returns whether the variant that loses most writes has the fewest futile requests. It has then
+/// recovered sooner from a first fault, and so had more to lose in a second one.
+fn loses_only_what_others_refuse(case: &Case<'_>) -> bool {
+    let extremes = |metric: Metric| {
+        let row = row(case, &metric, Role::Harm);
+        let (low, high) = row.extremes().filter(|(low, _)| low.is_mostly_harmed())?;
+        Some((low.variant, high.variant))
+    };
+    let both = extremes(Metric::Lost).zip(extremes(Metric::FailedRequests));
+    both.is_some_and(|((_, loses_most), (fails_least, _))| loses_most == fails_least)
 }
 
 fn has_trouble(row: &TrialRow) -> bool {
