@@ -15,7 +15,9 @@ use super::output;
 use super::progress;
 use crate::analysis::explain::prospect::ProspectSearch;
 use crate::base::{Bilingual, Dur, Error, Id as _, Lang, error, text, tr};
-use crate::operate::import::{compose, replies};
+use crate::operate::import::compose;
+use crate::operate::what_if::{evidence::Evidence, sentinels::is_sentinel, trouble};
+use crate::params::sentinel::RUN_ID_LEN;
 use crate::redis::rules::Version;
 use crate::redis_output::paste::{Kind, KubernetesFile, kind};
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
@@ -213,9 +215,10 @@ fn from_options(args: &NewArgs) -> Result<Draft, Error> {
 fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
     let text = read_paste(source)?;
     let name = source.display().to_string();
+    let evidence = Evidence::read("", &text).ok();
     let kubernetes = KubernetesFile::of(&text);
     if let Some(file) = kubernetes
-        && !replies::are_readable(&text)
+        && evidence.is_none()
     {
         let help = KubernetesFile::replies_help("slotscope new --from");
         return Err(file.refusal().at(name).with_help(help));
@@ -234,17 +237,24 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
         });
     }
     if let Some(kind @ (Kind::RedisConf | Kind::SentinelConf)) = kind(&text)
-        && !replies::are_readable(&text)
+        && evidence.is_none()
     {
         return Err(conf_file_error(kind).at(name));
     }
-    if !replies::are_replies(&text) {
+    if !are_replies(&text, evidence.as_ref()) {
         return Err(unknown_source_error(&name));
     }
     if args.service.is_some() {
         return Err(error!("--service needs a compose file", "--service 只能用于 compose 文件"));
     }
-    replies::read(&name, &text, args.version, args.timeout.is_some()).map_err(join_errors)
+    trouble::draft(&name, &text, args.version, args.timeout.is_some()).map_err(join_errors)
+}
+
+/// Returns whether the text is meant to be replies, even if it has errors.
+fn are_replies(text: &str, evidence: Option<&Evidence>) -> bool {
+    text.split(|c: char| !c.is_ascii_hexdigit()).any(|word| word.len() >= RUN_ID_LEN)
+        || is_sentinel(text)
+        || evidence.is_some_and(|it| it.witnesses.iter().any(|witness| witness.table.is_some()))
 }
 
 fn conf_file_error(kind: Kind) -> Error {

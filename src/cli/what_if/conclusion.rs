@@ -26,7 +26,10 @@ pub(super) struct SurveyResult<'a> {
 impl<'a> SurveyResult<'a> {
     pub fn of(args: &WhatIfArgs, summary: &SurveySummary<'a>) -> Self {
         let wiped = summary.present.wiped_masters();
-        let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles, &wiped));
+        let unasked = summary.present.unknown_timers();
+        let failures = args.gate.iter().filter_map(|gate| {
+            gate.failure(&summary.singles, &wiped).or_else(|| gate.doubt(unasked.as_deref()?))
+        });
         SurveyResult {
             gate_failures: failures.collect(),
             plan: summary.repair.plan,

@@ -84,6 +84,17 @@ impl GateOption {
         Some(self.failure_message(&why))
     }
 
+    /// Returns why a limit on the outage cannot pass while the timeouts of these processes are
+    /// unknown.
+    pub(super) fn doubt(&self, unasked: &str) -> Option<String> {
+        matches!(self.limit, GateLimit::Outage { .. }).then(|| {
+            self.failure_message(&tr!(
+                "the outage depends on the timeouts of {unasked}, which the input lacks",
+                "不可用时间取决于 {unasked} 的超时设置，而输入中没有这些设置"
+            ))
+        })
+    }
+
     /// Returns why a deployment that may lack a master does not meet the condition.
     pub(super) fn failure_in_trouble(&self) -> String {
         self.failure_message(&tr!("the deployment is already in trouble", "部署已经出了故障"))

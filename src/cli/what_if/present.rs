@@ -158,6 +158,14 @@ impl CurrentState {
         self.trouble.is_some()
     }
 
+    /// Names the processes whose timeouts are only assumed, if there are any.
+    pub fn unknown_timers(&self) -> Option<String> {
+        match &self.trouble {
+            Some(trouble) => trouble.unknown_timers(),
+            None => self.calm.unknown_timers(),
+        }
+    }
+
     /// Returns the masters whose restart would lose all their keys.
     pub fn wiped_masters(&self) -> Vec<&str> {
         let restarts = self.examiner.restarts.iter().flatten();

@@ -1,5 +1,4 @@
-//! `new --from`, which turns what describes a real deployment into a scenario. [`compose`]
-//! reads compose files, and [`replies`] the replies of its servers.
+//! `new --from` for compose files. Replies become a scenario through the deployment that `what_if`
+//! reads from them.
 
 pub(crate) mod compose;
-pub(crate) mod replies;

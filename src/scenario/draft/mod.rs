@@ -170,7 +170,8 @@ impl Draft {
     /// Returns how long a master may be silent before it is suspected. Nodes may have their own.
     pub fn timeout(&self) -> Dur {
         if let Some(sentinels) = &self.sentinels {
-            return Dur::ms(sentinels.monitor.down_after_ms.unsigned_abs());
+            let own = sentinels.own.iter().map(|(monitor, _)| monitor.down_after_ms);
+            return Dur::ms(own.fold(sentinels.monitor.down_after_ms, i64::max).unsigned_abs());
         }
         let set = self.config.get(NODE_TIMEOUT).and_then(|value| value.parse::<u32>().ok());
         Dur::ms(set.map_or(Config::default().cluster_node_timeout, u64::from))
@@ -179,6 +180,9 @@ impl Draft {
     pub fn set_timeout(&mut self, timeout: Dur) {
         if let Some(sentinels) = &mut self.sentinels {
             sentinels.monitor.down_after_ms = timeout.as_ms() as i64;
+            for (monitor, _) in &mut sentinels.own {
+                monitor.down_after_ms = sentinels.monitor.down_after_ms;
+            }
         } else if self.masters.is_some() {
             self.config.insert(NODE_TIMEOUT.into(), timeout.as_ms().to_string());
             for config in self.own_configs.values_mut() {

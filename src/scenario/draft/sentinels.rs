@@ -7,11 +7,15 @@ use crate::redis::rules::{Version, majority};
 use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::support::files::lookalike;
 
+const MAX_QUORUM: i64 = 99;
+
 #[derive(Clone, Debug)]
 pub(crate) struct Sentinels {
     pub count: usize,
     pub monitor: MonitorConf,
     pub version: Option<Version>,
+    /// The settings and the version of each sentinel, if they are known one by one.
+    pub own: Vec<(MonitorConf, Version)>,
     pub places: Places,
 }
 
@@ -24,7 +28,7 @@ impl Sentinels {
     pub fn new(count: usize) -> Sentinels {
         let monitor =
             MonitorConf::new(DEFAULT_MASTER_NAME, String::new(), 0, majority(count as i64));
-        Sentinels { count, monitor, version: None, places: Places::default() }
+        Sentinels { count, monitor, version: None, own: Vec::new(), places: Places::default() }
     }
 
     /// Sets one of [`Sentinels::NUMBERS`]. Returns false if a scenario cannot have this value.
@@ -32,13 +36,30 @@ impl Sentinels {
         const DAY_MS: i64 = 86_400_000;
         let monitor = &mut self.monitor;
         match (setting, number) {
-            ("quorum", 1..=99) => monitor.quorum = number,
+            ("quorum", 1..=MAX_QUORUM) => monitor.quorum = number,
             ("down-after-milliseconds", 1..=DAY_MS) => monitor.down_after_ms = number,
             ("failover-timeout", 1..=DAY_MS) => monitor.failover_timeout_ms = number,
             ("parallel-syncs", 1..=DAY_MS) => monitor.parallel_syncs = number,
             _ => return false,
         }
         true
+    }
+
+    /// Adds the next sentinel, which has the numbers of `monitor`. Those of the first one become
+    /// the common ones.
+    pub fn add_own(&mut self, monitor: &MonitorConf, version: Version) {
+        let own = MonitorConf {
+            quorum: monitor.quorum.min(MAX_QUORUM),
+            down_after_ms: monitor.down_after_ms,
+            failover_timeout_ms: monitor.failover_timeout_ms,
+            parallel_syncs: monitor.parallel_syncs,
+            ..self.monitor.clone()
+        };
+        if self.own.is_empty() {
+            self.monitor = own.clone();
+            self.version = Some(version);
+        }
+        self.own.push((own, version));
     }
 
     /// Sets the master's name, or says in `remarks` that a scenario cannot have it.

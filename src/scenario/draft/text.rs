@@ -3,6 +3,7 @@
 use super::toml::Toml;
 use super::{Directives, Draft, NODE_TIMEOUT, Places, Sentinels};
 use crate::base::{Dur, tr};
+use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::rules::Version;
 use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::scenario::write::{directive_value, quoted, time};
@@ -35,6 +36,9 @@ pub(super) fn write(draft: &Draft) -> String {
     }
     for index in 0..draft.node_count() {
         node(&mut out, draft, index);
+    }
+    if let Some(sentinels) = &draft.sentinels {
+        own_sentinels(&mut out, sentinels);
     }
     if !draft.places.zones.is_empty() {
         out.table("[network]", None);
@@ -96,6 +100,28 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
         out.key("parallel-syncs", monitor.parallel_syncs, None);
     }
     places(out, &sentinels.places, sentinels.count);
+}
+
+/// Writes a table for each sentinel that differs from the others.
+fn own_sentinels(out: &mut Toml, sentinels: &Sentinels) {
+    let conf = |monitor: &MonitorConf| SentinelConf {
+        masters: vec![monitor.clone()],
+        ..SentinelConf::default()
+    };
+    for (index, (monitor, version)) in sentinels.own.iter().enumerate() {
+        let lines = conf(monitor).amendments(&conf(&sentinels.monitor));
+        let has_own_version = Some(*version) != sentinels.version;
+        if has_own_version || !lines.is_empty() {
+            out.table("[[node]]", None);
+            out.key("name", quoted(&format!("s{}", index + 1)), None);
+        }
+        if has_own_version {
+            out.key("version", quoted(&version.name()), None);
+        }
+        if !lines.is_empty() {
+            out.names("conf-lines", &lines);
+        }
+    }
 }
 
 /// Writes the table of a node, if it needs one.

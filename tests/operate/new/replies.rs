@@ -51,3 +51,20 @@ fn translates_the_replies_of_a_sentinel() {
         printed(&in_inputs("what-if", &["new", "--from", file]));
     }
 }
+
+#[test]
+fn each_sentinel_keeps_its_own_timeout() {
+    let replies = include_str!("../../fixtures/incidents/sentinel/min-replicas.txt");
+    let (before, after) = replies.split_at(replies.rfind("> sentinel master").expect("a reply"));
+    let slower = after.replace("down-after-milliseconds\n2000", "down-after-milliseconds\n9000");
+    let text = format!("{before}{slower}");
+    let timeouts = |command: &str| {
+        let scenario = printed(&run_with(&[("in", &text)], command));
+        let sentinels = scenario.plan.nodes.iter().filter_map(|node| node.sentinel.as_ref());
+        let mut all = Vec::from_iter(sentinels.map(|conf| conf.masters[0].down_after_ms));
+        all.sort_unstable();
+        all
+    };
+    assert_eq!(timeouts("new --from in"), [2000, 2000, 9000]);
+    assert_eq!(timeouts("new --from in --timeout 1s"), [1000; 3]);
+}

@@ -40,6 +40,8 @@ pub(super) struct Deployment {
     pub is_divided: bool,
     /// Whether slots lack a master, and no reply shows if that stops the whole cluster.
     pub is_coverage_unknown: bool,
+    /// Whether the operator has said which `cluster-node-timeout` all nodes have.
+    pub is_timeout_given: bool,
     /// Pairs of running nodes, the first of which cannot reach the second.
     pub cuts: BTreeSet<(usize, usize)>,
     pub replay: Replay,
@@ -94,6 +96,7 @@ impl Deployment {
             doubtful_groups: BTreeSet::new(),
             is_divided: false,
             is_coverage_unknown: false,
+            is_timeout_given: false,
             cuts: BTreeSet::new(),
             replay: Replay::default(),
             ask_again: None,
@@ -221,6 +224,19 @@ impl Deployment {
     pub fn is_complete(&self) -> bool {
         let is_done = |node: &ObservedNode| node.was_asked || node.contact.address.is_none();
         !self.is_cut_short && !self.doubts.lacks_counts && self.nodes.iter().all(is_done)
+    }
+
+    /// Names the running processes that take part in a failover, and have not shown their timeouts.
+    pub fn unknown_timers(&self) -> Option<String> {
+        let unknown = self.indices_where(|node| {
+            let is_unknown = if self.is_cluster() {
+                !self.is_timeout_given && node.field("cluster-node-timeout").is_none()
+            } else {
+                node.is_sentinel() && !node.is_witness
+            };
+            node.is_running() && is_unknown
+        });
+        (!unknown.is_empty()).then(|| self.names(&unknown))
     }
 
     /// Says that the deployment needs this much time before its state means anything.

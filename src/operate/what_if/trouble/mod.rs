@@ -11,6 +11,7 @@
 //! shows no deployment still gets its `clues`, and each error gets one of the `meanings`.
 //!
 //! The survey of further failures asks the `examiner`, which knows the flaws of the `heirs`.
+//! `draft` writes the deployment as a scenario.
 
 mod causes;
 mod chains;
@@ -19,6 +20,7 @@ mod cluster;
 mod contacts;
 mod datasets;
 mod deployment;
+mod draft;
 mod examiner;
 mod facts;
 mod fit;
@@ -57,6 +59,7 @@ use crate::rerun::{Workers, map_with};
 use crate::scenario::Scenario;
 pub(crate) use clues::clues;
 use deployment::Deployment;
+pub(crate) use draft::draft;
 pub(crate) use examiner::{Examiner, Objection, Surveyed};
 use facts::TroubleFacts;
 use guess::Guess;
@@ -172,6 +175,10 @@ impl Calm {
         FollowUp::if_incomplete(self.deployment.as_ref()?)
     }
 
+    pub fn unknown_timers(&self) -> Option<String> {
+        self.deployment.as_ref()?.unknown_timers()
+    }
+
     pub fn examiner(&self, evidence: &Evidence) -> Option<Examiner> {
         let deployment = self.deployment.as_ref()?;
         Some(Examiner::of(deployment, evidence, rebuild(deployment)))
@@ -182,6 +189,10 @@ impl Trouble {
     /// Returns whether a replica cannot load the dumps of its master.
     pub fn has_unreadable_dumps(&self) -> bool {
         self.known.iter().any(|trouble| matches!(trouble, KnownTrouble::UnreadableDumps(_)))
+    }
+
+    pub fn unknown_timers(&self) -> Option<String> {
+        self.deployment.unknown_timers()
     }
 
     pub fn examiner(&self, evidence: &Evidence) -> Examiner {
@@ -310,6 +321,7 @@ fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Option<Deploym
     if !assumed.overrides_versions {
         deployment.copy_versions();
     }
+    deployment.is_timeout_given = assumed.overrides_timeouts;
     deployment.user.clone_from(&evidence.login.user);
     if let Some(group) = &deployment.group {
         deployment.doubtful_groups = evidence.other_groups(group).doubtful;
