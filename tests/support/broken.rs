@@ -17,8 +17,9 @@ const STORIES: [&str; 6] =
     ["second-failure", "together", "one-link", "repeated-failover", "replace-node", "reshard"];
 /// Consecutive seeds take these in turn.
 const DEPLOYMENTS: [Deployment; 5] = [
-    Deployment::Sentinel,
-    Deployment::Sentinel,
+    Deployment::Sentinel { failover_timeout_ms: 30_000 },
+    // This is the default.
+    Deployment::Sentinel { failover_timeout_ms: 180_000 },
     Deployment::Cluster { replicas_per_master: 1 },
     Deployment::Cluster { replicas_per_master: 1 },
     Deployment::Cluster { replicas_per_master: 2 },
@@ -26,7 +27,7 @@ const DEPLOYMENTS: [Deployment; 5] = [
 
 #[derive(Clone, Copy)]
 enum Deployment {
-    Sentinel,
+    Sentinel { failover_timeout_ms: u32 },
     Cluster { replicas_per_master: u32 },
 }
 
@@ -64,7 +65,7 @@ pub fn scenario(seed: u64) -> Scenario {
 
 fn healthy_scenario(deployment: Deployment, version: &str, persistence: &str) -> Scenario {
     let text = match deployment {
-        Deployment::Sentinel => format!(
+        Deployment::Sentinel { failover_timeout_ms } => format!(
             r#"
             title = "Broken"
             end = "1s"
@@ -78,7 +79,7 @@ fn healthy_scenario(deployment: Deployment, version: &str, persistence: &str) ->
             [sentinel]
             ips = "10.0.1.N"
             down-after-milliseconds = 5000
-            failover-timeout = 30000
+            failover-timeout = {failover_timeout_ms}
 
             [[client]]
             kind = "sentinel-writer"

@@ -7,6 +7,7 @@ use super::diagnosis::{Diagnosis, ProblemKind};
 use super::operator::{Intent, approaches, propose};
 use super::rank::rank;
 use super::rehearsal::{MANY_NODES, RehearsalOutcome, recovery_limit, rehearse};
+use super::rejection::{RejectedRemedy, RemedyFlaw};
 use super::remedy::{Remedy, RemedyStep};
 use super::standing::Standing;
 use super::{Advice, Case, HarmfulRemedy, Recommendation, RepairPlan, Until};
@@ -213,7 +214,7 @@ impl<'a> Contest<'a> {
         }
         for (trial, outcome) in trials.iter().zip(self.run(&trials, workers)?) {
             let candidate = self.candidate_mut(trial.remedy);
-            candidate.outcomes[trial.case].merge(&outcome);
+            candidate.outcomes[trial.case].add_trial(&outcome);
             candidate.is_confirmed = true;
         }
         Ok(())
@@ -256,6 +257,10 @@ impl<'a> Contest<'a> {
             idle: self.worst_outcome(IDLE, &all),
             time_tried: recovery_limit(&self.cases[0].world),
             warnings: self.warnings(selection),
+            rejections: match selection {
+                Selection::Nothing => self.rejections(),
+                _ => Vec::new(),
+            },
             answer,
             fallback: fallback.map(|remedy| self.plan(remedy, &all, None)),
             hazards: Vec::new(),
@@ -347,13 +352,42 @@ impl<'a> Contest<'a> {
     }
 
     fn suits(&self, remedy: RemedyId, case: usize) -> bool {
+        self.flaw(remedy, case).is_none()
+    }
+
+    /// Returns why a remedy is no plan for a case.
+    fn flaw(&self, remedy: RemedyId, case: usize) -> Option<RemedyFlaw> {
         let outcome = &self.candidate(remedy).outcomes[case];
         let best = self.best_outcome(case);
-        outcome.is_finished
-            && self.keeps_data(remedy, case)
-            && outcome.standing >= best.standing
-            && outcome.lost <= best.lost
-            && self.victims(remedy, case).is_empty()
+        let victims = self.victims(remedy, case);
+        if !outcome.is_finished {
+            Some(RemedyFlaw::Unfinished)
+        } else if !victims.is_empty() {
+            Some(RemedyFlaw::Discards(victims))
+        } else if !self.keeps_data(remedy, case) {
+            Some(RemedyFlaw::Discards(outcome.discards.keys().copied().collect()))
+        } else if outcome.lost > best.lost {
+            Some(RemedyFlaw::LosesWrites)
+        } else {
+            (outcome.standing < best.standing).then_some(RemedyFlaw::Weak(outcome.standing))
+        }
+    }
+
+    /// Returns each remedy with a reason why it is no plan.
+    fn rejections(&self) -> Vec<RejectedRemedy> {
+        let all = self.all_cases();
+        let mut rejections = Vec::new();
+        for remedy in self.remedies().filter(|&remedy| remedy != IDLE) {
+            let found = all.iter().find_map(|&case| Some((self.flaw(remedy, case)?, Some(case))));
+            let standing = self.worst_outcome(remedy, &all).standing;
+            let (flaw, case) = found.unwrap_or((RemedyFlaw::Weak(standing), None));
+            rejections.push(RejectedRemedy {
+                remedy: self.candidate(remedy).remedy.clone(),
+                flaw,
+                supposition: case.and_then(|case| self.cases[case].supposition.clone()),
+            });
+        }
+        rejections
     }
 
     /// Returns how much a remedy does to the masters of a case.

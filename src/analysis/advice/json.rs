@@ -91,6 +91,7 @@ impl AdviceJson {
 
 impl Advice {
     pub fn json(&self, directory: &Directory) -> AdviceJson {
+        let warnings = self.warnings.iter().filter_map(|warning| warning.text(directory));
         AdviceJson {
             answer: match self.answer {
                 Recommendation::Plan(_) => AnswerJson::Plan,
@@ -100,7 +101,7 @@ impl Advice {
             fallback: self.fallback.as_ref().map(|plan| plan.json(directory)),
             plans: self.plans().iter().map(|plan| plan.json(directory)).collect(),
             recovers_by_itself: self.recovers_by_itself(),
-            warnings: self.warnings.iter().filter_map(|w| w.text(directory)).collect(),
+            warnings: warnings.chain(self.plans().iter().find_map(RepairPlan::urgency)).collect(),
             writable_by_itself_ms: self.idle.writable_after.map(Dur::as_ms),
         }
     }

@@ -31,6 +31,7 @@ mod operator;
 mod problem_text;
 mod rank;
 pub(crate) mod rehearsal;
+mod rejection;
 pub(crate) mod remedy;
 mod replication;
 mod report;
@@ -50,6 +51,7 @@ use diagnosis::{Diagnosis, Scope};
 use directory::Directory;
 use hazards::Hazard;
 pub(crate) use rehearsal::RehearsalOutcome;
+use rejection::RejectedRemedy;
 use remedy::{Remedy, RemedyStep};
 pub(crate) use report::no_remedy;
 use script::ScriptBranch;
@@ -131,6 +133,8 @@ pub(crate) struct Advice {
     /// depends on such a repair.
     pub fallback: Option<RepairPlan>,
     pub warnings: Vec<HarmfulRemedy>,
+    /// The remedies that were tried, if none of them is a plan.
+    rejections: Vec<RejectedRemedy>,
     /// Why the plans, or else the fallback, are withheld.
     hazards: Vec<Hazard>,
 }

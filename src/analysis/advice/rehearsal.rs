@@ -34,7 +34,8 @@ pub(super) const MANY_NODES: usize = 50;
 const MAX_TIMER: Dur = Dur::secs(60);
 
 /// How long a person takes before a remedy and for each manual step, by seed.
-const DELAYS: [Dur; 4] = [Dur::ZERO, Dur::secs(20), Dur::secs(180), Dur::secs(2)];
+const DELAYS: [Dur; 4] = [Dur::ZERO, LONG_DELAY, Dur::secs(180), Dur::secs(2)];
+const LONG_DELAY: Dur = Dur::secs(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -53,6 +54,9 @@ pub(crate) struct RehearsalOutcome {
     pub gate: Option<Gate>,
     /// Whether all commands of the remedy were accepted, and all its waits ended.
     pub is_finished: bool,
+    /// Whether the remedy came too late after a [`LONG_DELAY`], and waited without harm for a
+    /// failover that did not come.
+    pub(super) is_urgent: bool,
     /// From when on clients could write without a break.
     pub writable_after: Option<Dur>,
     pub healthy_after: Option<Dur>,
@@ -78,8 +82,18 @@ pub(crate) struct RehearsalOutcome {
 }
 
 impl RehearsalOutcome {
+    /// Adds a rehearsal with another seed. One that came too late only shows that time matters.
+    pub(super) fn add_trial(&mut self, other: &RehearsalOutcome) {
+        if other.is_urgent {
+            self.is_urgent = true;
+        } else {
+            self.merge(other);
+        }
+    }
+
     /// Keeps the worse of each figure.
     pub(super) fn merge(&mut self, other: &RehearsalOutcome) {
+        self.is_urgent |= other.is_urgent;
         let later = |a: Option<Dur>, b: Option<Dur>| Some(a?.max(b?));
         if other.standing < self.standing {
             self.standing = other.standing;
@@ -112,7 +126,12 @@ impl RehearsalOutcome {
 pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> RehearsalOutcome {
     let mut rehearsal = Rehearsal::new(case, seed);
     let is_finished = rehearsal.follow(remedy);
-    rehearsal.outcome(case, is_finished)
+    let last_step = rehearsal.roles.len().checked_sub(1).map(|index| &remedy.steps[index]);
+    let has_waited_in_vain = !is_finished && matches!(last_step, Some(RemedyStep::Wait(_)));
+    let is_late = has_waited_in_vain && rehearsal.delay >= LONG_DELAY && !case.world.is_cluster();
+    let outcome = rehearsal.outcome(case, is_finished);
+    let is_unchanged = outcome.discards.is_empty() && outcome.standing == Standing::Outage;
+    RehearsalOutcome { is_urgent: is_late && is_unchanged, ..outcome }
 }
 
 pub(crate) struct Rehearsal {
@@ -324,6 +343,7 @@ impl Rehearsal {
         demoted.retain(|master| !diagnosis.service.writers.contains(master));
         let after = |at: SimTime| at.since(self.began).saturating_sub(self.time_lost);
         RehearsalOutcome {
+            is_urgent: false,
             demoted: BTreeSet::from_iter(demoted),
             standing: diagnosis.standing(),
             gate: diagnosis.gate(self.world()),

@@ -1,6 +1,6 @@
 //! The words for a diagnosis and for advice.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::clauses;
@@ -99,8 +99,8 @@ impl Advice {
                 "如果不干预，它在有的模拟中能恢复，在有的模拟中不能。"
             ),
             None if self.idle.standing == Standing::Split => tr!(
-                "Left alone, two masters go on accepting writes (simulated for {patience}).",
-                "如果不干预，两个主节点会一直接受写入（模拟了 {patience}）。"
+                "Left alone, the masters go on accepting writes (simulated for {patience}).",
+                "如果不干预，这些主节点会一直接受写入（模拟了 {patience}）。"
             ),
             None => match gate.map(Gate::failure) {
                 Some(why) => tr!(
@@ -133,6 +133,9 @@ impl Advice {
         if matches!(self.answer, Recommendation::NoRemedy) {
             report.blank();
             report.paragraph(Tone::Strong, no_remedy());
+            if report.is_verbose() {
+                self.add_rejections(report, directory);
+            }
         }
         report.blank();
         if let Some(fallback) = &self.fallback {
@@ -152,6 +155,24 @@ impl Advice {
         if let Some(reason) = self.why_withheld(directory) {
             report.answer(Tone::Strong, reason);
             report.blank();
+        }
+    }
+
+    fn add_rejections(&self, report: &mut Report, directory: &Directory) {
+        if self.rejections.is_empty() {
+            report.item(tr!(
+                "No remedy that Slotscope knows applies, or each one got stuck.",
+                "已知的办法要么不适用，要么都在中途卡住了。"
+            ));
+        }
+        // Remedies that differ only in their pauses have the same words.
+        let mut listed = BTreeSet::new();
+        for rejection in &self.rejections {
+            let (steps, flaw) = rejection.describe(directory);
+            if listed.insert(steps.clone()) {
+                report
+                    .item(space_latin_words(&sentence(&tr!("{steps}: {flaw}", "{steps}：{flaw}"))));
+            }
         }
     }
 
@@ -217,7 +238,20 @@ impl RepairPlan {
                 "出路：{summary}。只存在于 {losers} 上的写入会被放弃。"
             )
         };
-        space_latin_words(&text)
+        let sentences = Vec::from_iter([text].into_iter().chain(self.urgency()));
+        space_latin_words(&sentences.join(&tr!(" ", "")))
+    }
+
+    /// Says that the plan has to be followed soon, if that is so.
+    pub(super) fn urgency(&self) -> Option<String> {
+        self.outcome.is_urgent.then(|| {
+            tr!(
+                "Act now: a sentinel that has just started promotes no replica whose link has been \
+                 down for 10 times down-after-milliseconds.",
+                "请尽快操作：从节点断开超过 down-after-milliseconds 的 10 倍之后，\
+                 刚启动的哨兵就不会提升它了。"
+            )
+        })
     }
 
     fn summary(&self, directory: &Directory) -> String {
@@ -255,6 +289,7 @@ impl RepairPlan {
             let left = problem.describe(directory);
             sentences.push(space_latin_words(&tr!("Still, {left}.", "但{left}。")));
         }
+        sentences.extend(self.urgency());
         sentences.extend(describe_cost(&self.outcome, directory));
         let abandoned = self.abandoned(directory);
         if !abandoned.is_empty() {
@@ -396,7 +431,7 @@ fn describe_cost(outcome: &RehearsalOutcome, directory: &Directory) -> Vec<Strin
     if !outcome.demoted.is_empty() {
         let names = directory.names(&Vec::from_iter(outcome.demoted.clone()));
         sentences.push(tr!(
-            "Whatever {names} accepts until then is lost.",
+            "Whatever is written to {names} until then is lost.",
             "在此之前 {names} 接受的写入都会丢失。"
         ));
     }

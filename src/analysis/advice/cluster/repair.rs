@@ -146,7 +146,9 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), Dea
     start_replicas_if_all_are_down(operator)?;
     let w = operator.world();
     let mut heirs = Vec::new();
+    let mut kept_masters = Vec::new();
     for shard in TroubledShard::all(w) {
+        kept_masters.extend(operator.kept_among(&[shard.master]));
         let Some(heir) = shard.heir(operator) else { continue };
         let is_better = match operator.kept_among(&[shard.master, heir]) {
             Some(kept) => kept == heir,
@@ -156,6 +158,8 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), Dea
             heirs.push(heir);
         }
     }
+    // A takeover can restore the majority, which would elect the replicas of these masters too.
+    operator.bring_back(&kept_masters)?;
     promote(operator, &heirs, Promotion::Takeover)?;
     restore(operator)
 }

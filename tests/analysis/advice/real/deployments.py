@@ -35,6 +35,7 @@ class Setup:
     second_group: bool = False
     # One value for each sentinel.
     down_after_ms: tuple[int, ...] = (2000, 2000, 2000)
+    has_default_failover_timeout: bool = False
 
 
 def login_settings(login):
@@ -314,8 +315,9 @@ class Sentinels(Deployment):
         settings = [
             f"sentinel monitor {name} 127.0.0.1 {master.port} 2",
             f"sentinel down-after-milliseconds {name} {down_after_ms}",
-            f"sentinel failover-timeout {name} 10000",
         ]
+        if not self.setup.has_default_failover_timeout:
+            settings.append(f"sentinel failover-timeout {name} 10000")
         if self.login:
             settings.append(f'sentinel auth-pass {name} "{PASSWORD}"')
         if self.setup.login == "user-ops":

@@ -330,6 +330,8 @@ class Recipe:
             traits.insert(0, f"3x{1 + setup.replicas}")
         else:
             traits += [f"sentinel login {setup.sentinel_login}", setup.master_name]
+            if setup.has_default_failover_timeout:
+                traits.append("default failover-timeout")
         return f"{setup.kind} ({', '.join(traits)}): {'; '.join(scene.story)}"
 
 
@@ -350,6 +352,7 @@ def draw_setup(rng, kind, mistakes, needs_login):
         same_myid=same_myid in mistakes,
         shared_folders=shared_folders in mistakes,
         second_group=second_group in mistakes,
+        has_default_failover_timeout=rng.random() < 0.5,
     )
 
 
