@@ -3,6 +3,7 @@
 use crate::analysis::advice::diagnosis::{Diagnosis, Problem, ProblemKind};
 use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::json::DiagnosisJson;
+use crate::analysis::advice::standing::Standing;
 use crate::analysis::explain::causes::describe_fault;
 use crate::analysis::explain::outage::names;
 use crate::analysis::explain::summary::{Lost, Summary};
@@ -81,9 +82,13 @@ impl<'a> Ending<'a> {
         self.is_alarming() || diagnosis.root_causes().len() > about_stopped_nodes
     }
 
-    /// Returns the answer of a report: `history`, followed by the verdict if that is alarming.
+    /// Returns the answer of a report: `history`, and the verdict if that is alarming. Several
+    /// masters come first.
     pub fn append_verdict(&self, history: String) -> String {
         match &self.diagnosis {
+            Some(diagnosis) if self.is_alarming() && diagnosis.standing() == Standing::Split => {
+                tr!("{} {history}", "{}{history}", self.final_verdict(diagnosis))
+            }
             Some(diagnosis) if self.is_alarming() => {
                 tr!("{history} {}", "{history}{}", self.final_verdict(diagnosis))
             }
@@ -165,6 +170,7 @@ impl<'a> Ending<'a> {
                 let name = &self.directory.entry(node).name;
                 lost.iter().any(|lost| lost.masters.contains(name))
             }),
+            ProblemKind::Divided => is_fenced(diagnosis),
             ProblemKind::Tilt => lost.iter().any(|lost| lost.has_tilt),
             // The finding about a fenced master already says that it is cut off.
             ProblemKind::CutOff => is_fenced(diagnosis) && !lasting_faults(self.world).is_empty(),

@@ -18,6 +18,8 @@ use crate::world::World;
 pub(crate) enum ProblemKind {
     // A split.
     TwoMasters,
+    /// The nodes are sentinels that name different ones of these masters.
+    Divided,
 
     // Outages.
     /// The nodes are masters that do not serve, and that nobody has replaced.
@@ -139,11 +141,11 @@ impl Diagnosis {
     }
 
     fn writes(&self) -> Writes {
-        Writes {
-            refused: Some(self.service.unserved.len()),
-            unknown: 0,
-            has_two_masters: self.service.has_two_masters(),
-        }
+        let splits = self.problems.iter().filter(|it| it.kind == ProblemKind::TwoMasters);
+        // The rivals in a cluster may belong to several shards.
+        let count = |split: &Problem| if split.slots.is_empty() { split.nodes.len() } else { 2 };
+        let masters = splits.map(count).max().unwrap_or(1);
+        Writes { refused: Some(self.service.unserved.len()), unknown: 0, masters }
     }
 
     pub fn standing(&self) -> Standing {

@@ -22,6 +22,10 @@ impl Problem {
             ProblemKind::TwoMasters => {
                 tr!("{nodes} are masters at the same time", "{nodes} 同时是主节点")
             }
+            ProblemKind::Divided => tr!(
+                "the sentinels {nodes} disagree about which is the master",
+                "哨兵 {nodes} 对谁是主节点看法不一致"
+            ),
             ProblemKind::LostMaster => tr_plural!(
                 count,
                 "the master {nodes} does not serve, and has not been replaced",

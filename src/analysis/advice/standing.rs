@@ -41,13 +41,14 @@ pub(crate) struct Writes {
     pub refused: Option<u16>,
     /// The number of slots about which nothing is known.
     pub unknown: u16,
-    pub has_two_masters: bool,
+    /// The most masters that are known to accept writes to one slot.
+    pub masters: usize,
 }
 
 impl Writes {
     /// Returns at best [`Standing::Degraded`]. `None` if too little is known.
     pub fn standing(self) -> Option<Standing> {
-        if self.has_two_masters {
+        if self.masters > 1 {
             Some(Standing::Split)
         } else if self.refused != Some(0) {
             Some(Standing::Outage)
@@ -59,6 +60,11 @@ impl Writes {
     pub fn sentence(self) -> String {
         let slots = counted(self.refused.unwrap_or(0), "slot", "个槽");
         match (self.standing(), self.refused) {
+            (Some(Standing::Split), _) if self.masters > 2 => tr!(
+                "{} masters accept writes for the same keys.",
+                "{} 个主节点都在接受同一批键的写入。",
+                self.masters
+            ),
             (Some(Standing::Split), _) => tr!(
                 "Two masters accept writes for the same keys.",
                 "两个主节点都在接受同一批键的写入。"

@@ -1,9 +1,12 @@
 //! The failovers and other outages in the report of `slotscope ingest`.
 
 use super::layout::{Room, format_span, format_timestamp};
+use super::verdict::format_quote;
 use crate::base::{Dur, tr};
+use crate::operate::ingest::Analysis;
 use crate::operate::ingest::incident::{FailoverOption, Incident};
 use crate::operate::ingest::outage::{Sign, time_of_day};
+use crate::operate::ingest::periods::{Lapse, Period};
 use crate::support::files::shell_quote;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 
@@ -92,26 +95,64 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
         };
     }
     let replaced: Vec<_> = incidents.iter().filter(|it| it.recap.successor.is_some()).collect();
-    let failovers = counted(replaced.len(), "failover", "次故障转移");
-    match (incidents, replaced.as_slice()) {
-        ([], _) => tr!("No failover in these logs.", "这些日志中没有故障转移。"),
-        ([only], _) => incident_sentence(only),
-        (_, [only]) => incident_sentence(only),
-        (_, []) => tr!(
+    let Some(longest) = incidents.iter().max_by_key(|incident| duration(incident)) else {
+        return tr!("No failover in these logs.", "这些日志中没有故障转移。");
+    };
+    let outages = incidents.iter().filter(|it| it.period.is_some()).count();
+    let all = if outages > replaced.len() {
+        counted(outages, "outage", "次不可用")
+    } else {
+        counted(replaced.len(), "failover", "次故障转移")
+    };
+    let is_timed = longest.length().is_some() || longest.ended_by_return().is_some();
+    match replaced[..] {
+        _ if outages.max(replaced.len()) > 1 && is_timed => {
+            let sentence = incident_sentence(longest);
+            tr!("{sentence} These logs show {all} in all.", "{sentence}这些日志中共有 {all}。")
+        }
+        _ if outages.max(replaced.len()) > 1 => {
+            tr!("These logs show {all}.", "这些日志中有 {all}。")
+        }
+        [only] => incident_sentence(only),
+        _ if incidents.len() == 1 || longest.period.is_some() => incident_sentence(longest),
+        _ => tr!(
             "These logs show {}, but no completed failover.",
             "这些日志中有 {}，但没有完成的故障转移。",
             counted(incidents.len(), "incident", "次异常")
         ),
-        _ => tr!("These logs show {failovers}.", "这些日志中有 {failovers}。"),
     }
 }
 
-/// Says who replaced whom, and how long that took.
+/// Returns the best known length of an incident's outage.
+fn duration(incident: &Incident) -> Option<Dur> {
+    let least = incident.period.as_ref().map(Period::at_least);
+    match incident.sign {
+        Some(Sign::LastLine) => least,
+        _ if incident.ended_by_return().is_some() => least,
+        _ => least.max(incident.length()),
+    }
+}
+
+/// Says who replaced whom, or what else ended an outage, and how long that took.
 fn incident_sentence(incident: &Incident) -> String {
-    match &incident.title {
+    /// An outage may be this much longer than its failover, because news takes time.
+    const MARGIN: Dur = Dur::secs(3);
+    if let Some(period) = incident.ended_by_return() {
+        return tr!("{}.", "{}。", period.title());
+    }
+    let sentence = match &incident.title {
         Some(title) if incident.is_over() => tr!("{title}.", "{title}。"),
         Some(title) => tr!("{title} when the logs end.", "日志结束时，{title}。"),
         None => LoggedTakeover::of(incident).describe(&incident.recap.master),
+    };
+    let told = incident.length().unwrap_or_default();
+    match &incident.period {
+        Some(period) if period.end.is_some() && period.at_least() >= told + MARGIN => tr!(
+            "{sentence} The outage lasted at least {}.",
+            "{sentence}不可用至少持续了 {}。",
+            period.at_least().readable()
+        ),
+        _ => sentence,
     }
 }
 
@@ -132,6 +173,7 @@ pub(super) fn add_list(report: &mut Report, incidents: &[Incident]) {
 /// Lists the latest incidents, and describes those that matter most. `-v` describes all.
 pub(super) fn add_several(
     report: &mut Report,
+    analysis: &Analysis,
     incidents: &[Incident],
     unresolved: &[&Incident],
     room: Room,
@@ -139,18 +181,27 @@ pub(super) fn add_several(
     let mut described: Vec<&Incident> = incidents.iter().collect();
     if !report.is_verbose() {
         add_list(report, incidents);
-        let longest = incidents.iter().max_by_key(|incident| incident.length());
+        let longest = incidents.iter().max_by_key(|incident| duration(incident));
         described = Vec::from_iter(unresolved.last().copied().or(longest));
     }
     for incident in described {
         report.heading(incident_sentence(incident));
-        add_incident(report, incident, room);
+        add_incident(report, analysis, incident, room);
     }
 }
 
-pub(super) fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
+pub(super) fn add_incident(
+    report: &mut Report,
+    analysis: &Analysis,
+    incident: &Incident,
+    room: Room,
+) {
     let recap = &incident.recap;
     report.blank();
+    if let Some(period) = incident.ended_by_return() {
+        add_period(report, analysis, period);
+        return add_remarks(report, incident, room);
+    }
     if room == Room::Enough || incident.is_over() {
         recap.add_phases(report);
     }
@@ -174,6 +225,25 @@ pub(super) fn add_incident(report: &mut Report, incident: &Incident, room: Room)
         report.text(tr!("{} became a replica at {at}.", "{} 在 {at} 成为从节点。", recap.master));
     }
     add_remarks(report, incident, room);
+}
+
+/// Adds the times of an outage, and the lines with which it begins and ends.
+fn add_period(report: &mut Report, analysis: &Analysis, period: &Period) {
+    let span = format_span((period.from, period.to));
+    report.text(match period.at_most {
+        Some(most) => {
+            let most = most.readable();
+            tr!("{span}. It lasted at most {most}.", "{span}。最多持续了 {most}。")
+        }
+        None if period.lapse > Lapse::ClusterDown => tr!("{span}.", "{span}。"),
+        None => tr!("{span}. It may have begun earlier.", "{span}。实际开始的时间可能更早。"),
+    });
+    for line in period.first_line.iter().chain(&period.last_line) {
+        report.item(format_quote(line, analysis));
+    }
+    if let Some(meaning) = period.meaning() {
+        report.item(meaning);
+    }
 }
 
 fn add_remarks(report: &mut Report, incident: &Incident, room: Room) {

@@ -8,6 +8,7 @@ use super::verdict::problem_text;
 use super::warnings::log_names;
 use crate::cli::json::ms;
 use crate::operate::ingest::incident::{FailoverOption, Incident};
+use crate::operate::ingest::periods::{Lapse, Period, PeriodEnd};
 use crate::operate::ingest::verdict::{LogProblem, Quote};
 use crate::operate::ingest::{Analysis, outage::Sign, warnings::LogWarning};
 use crate::trace::phase::PhaseTime;
@@ -18,6 +19,7 @@ pub(super) struct AnalysisJson<'a> {
     logs: usize,
     notes: &'a [String],
     outages: Vec<IncidentJson<'a>>,
+    periods: Vec<PeriodJson<'a>>,
     verdict: LogVerdictJson<'a>,
     warnings: Vec<WarningJson<'a>>,
 }
@@ -37,6 +39,18 @@ struct IncidentJson<'a> {
     to: String,
     votes: Option<u32>,
     winner: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct PeriodJson<'a> {
+    at_least_ms: f64,
+    at_most_ms: Option<f64>,
+    ended_by: Option<&'static str>,
+    from: String,
+    kind: &'static str,
+    lines: Vec<QuoteJson<'a>>,
+    masters: &'a [String],
+    to: String,
 }
 
 #[derive(Serialize)]
@@ -86,6 +100,7 @@ pub(super) fn of(analysis: &Analysis) -> AnalysisJson<'_> {
         logs: analysis.logs,
         notes: &analysis.all.notes,
         outages: analysis.incidents.iter().map(incident_json).collect(),
+        periods: analysis.periods.iter().map(|period| period_json(period, analysis)).collect(),
         verdict: verdict_json(analysis),
         warnings: unexplained.map(|warning| warning_json(warning, analysis)).collect(),
     }
@@ -108,6 +123,32 @@ fn incident_json(incident: &Incident) -> IncidentJson<'_> {
         to: format_timestamp(last),
         votes: recap.votes,
         winner: recap.successor.as_deref(),
+    }
+}
+
+fn period_json<'a>(period: &'a Period, analysis: &'a Analysis) -> PeriodJson<'a> {
+    let lines = period.first_line.iter().chain(&period.last_line);
+    PeriodJson {
+        at_least_ms: ms(period.at_least()),
+        at_most_ms: period.at_most.map(ms),
+        ended_by: period.end.map(|end| match end {
+            PeriodEnd::Failover => "failover",
+            PeriodEnd::Return => "return",
+            PeriodEnd::StepDown => "step-down",
+        }),
+        from: format_timestamp(period.from),
+        kind: match period.lapse {
+            Lapse::Stopped => "stopped",
+            Lapse::Silent => "silent",
+            Lapse::ClusterDown => "cluster-down",
+            Lapse::DiskError => "disk-error",
+            Lapse::Paused => "paused",
+            Lapse::SecondMaster => "two-masters",
+            Lapse::CutOff => "cut-off",
+        },
+        lines: lines.map(|line| quote_json(line, analysis)).collect(),
+        masters: &period.masters,
+        to: format_timestamp(period.to),
     }
 }
 

@@ -41,11 +41,11 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     add_answer(&mut report, analysis, incidents, &unresolved, room);
     report.aside(describe_logs(analysis));
     if let [only] = &incidents[..] {
-        add_incident(&mut report, only, room);
+        add_incident(&mut report, analysis, only, room);
     } else if room == Room::Tight && has_problem {
         add_list(&mut report, incidents);
     } else {
-        add_several(&mut report, incidents, &unresolved, room);
+        add_several(&mut report, analysis, incidents, &unresolved, room);
     }
     room.add_blank(&mut report);
     warnings::add_warnings(&mut report, analysis, room);

@@ -20,7 +20,7 @@ pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) 
     let writes = analysis.verdict.writes();
     let worst = analysis.verdict.problems.first();
     if let Some(worst) = worst
-        && writes.standing().is_some()
+        && worst.harm == Harm::Outage
     {
         let writes = writes.sentence().to_lowercase();
         // One process may be the one that is cut off.
@@ -32,7 +32,7 @@ pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) 
         return add_problems(report, analysis, room);
     }
     if let Some(worst) = worst {
-        let tone = if worst.harm <= Harm::TwoMasters { Tone::Bad } else { Tone::Warning };
+        let tone = if worst.harm < Harm::Doubt { Tone::Bad } else { Tone::Warning };
         report.answer(tone, &worst.text);
         add_problems(report, analysis, room);
     }

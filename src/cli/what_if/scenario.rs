@@ -4,6 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{NamedText, WhatIfArgs};
+use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
+use crate::analysis::advice::standing::Standing;
+use crate::analysis::explain::outage::names;
 use crate::base::{Dur, Error, Id as _, error, text};
 use crate::check;
 use crate::cli::progress;
@@ -84,16 +87,7 @@ impl ScenarioDeployment {
             return Err(error!("in {name}, {violation}", "在 {name} 中，{violation}"));
         }
         let asked = if w.formed_at.is_some() { host_to_ask(&w) } else { None };
-        let Some(asked) = asked else {
-            return Err(error!(
-                "{name} has no cluster and no sentinels that are ready when its steps begin",
-                "{name} 的步骤开始时，没有已就绪的集群或哨兵"
-            )
-            .with_help(text!(
-                "`slotscope run` shows what it has",
-                "可以用 `slotscope run` 查看它的情况"
-            )));
-        };
+        let asked = asked.ok_or_else(|| unready_error(&name, &w))?;
         if knows_nobody(&w, asked) {
             // Its replies would look like those of a sentinel that has only just started.
             w = quiet_copy(&w);
@@ -108,6 +102,29 @@ impl ScenarioDeployment {
             world: w,
         })
     }
+}
+
+/// Returns the error for a deployment that cannot be asked. Several masters are the graver news.
+fn unready_error(name: &str, w: &World) -> Error {
+    let mut later = quiet_copy(w);
+    later.run_for(Dur::ms(MAX_HELLO_AGE_MS.unsigned_abs()));
+    let diagnosis = Diagnosis::of(&later);
+    let error = if diagnosis.standing() == Standing::Split {
+        let masters = names(w, &diagnosis.nodes(ProblemKind::TwoMasters));
+        error!(
+            "in {name}, {masters} are masters at the same time, and accept writes for the same keys",
+            "在 {name} 中，{masters} 同时是主节点，都在接受同一批键的写入"
+        )
+    } else {
+        error!(
+            "{name} has no cluster and no sentinels that are ready when its steps begin",
+            "{name} 的步骤开始时，没有已就绪的集群或哨兵"
+        )
+    };
+    error.with_help(text!(
+        "`slotscope run` shows what it has",
+        "可以用 `slotscope run` 查看它的情况"
+    ))
 }
 
 /// Returns the first cluster node or sentinel.

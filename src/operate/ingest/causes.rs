@@ -86,11 +86,11 @@ impl Causes {
             }
         }
         for winner in servers.all() {
-            for LoggedPromotion { at, old_master } in &winner.cluster.promotions {
+            for LoggedPromotion { line, old_master } in &winner.promotions {
                 let old = servers.directory.master_node(old_master, names);
                 let old = old
-                    .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
-                    .or_else(|| seen_replaced(winner.host, *at, events, servers));
+                    .or_else(|| node_of(servers.stepped_down_for(winner.host, line.clock)?, names))
+                    .or_else(|| seen_replaced(winner.host, line.clock, events, servers));
                 causes.of(winner.host).replaced_masters.push_back(old);
             }
         }

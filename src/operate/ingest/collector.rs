@@ -79,7 +79,7 @@ impl Collector {
         let mut facts = Vec::from_iter(process.start(line));
         let is_child = line.role == 'C';
         let fact = if is_child { None } else { fact_of(line, &mut self.names) };
-        self.warnings.process_line(host, line, fact.as_ref(), process.run.started);
+        self.warnings.process_line(host, line, fact.as_ref(), Some(process));
         if is_child {
             process.process_child_line(line);
         } else {

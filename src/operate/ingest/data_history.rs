@@ -10,7 +10,7 @@ use crate::trace::{Fact, HostId};
 /// A replica that waits for its master copies it within this time after its start.
 pub(super) const SOON: Dur = Dur::secs(300);
 /// A limit that keeps the memory constant.
-const MAX_RECORDS: usize = 10_000;
+pub(super) const MAX_RECORDS: usize = 10_000;
 
 const AHEAD_OF_MASTER: &str = "Partial resynchronization not accepted: Requested offset for second \
                                ID was %, but I can reply up to %";
@@ -64,9 +64,19 @@ pub(super) struct SentCopy {
     pub line: Quote,
 }
 
-/// A replica that had got further than its new master, which therefore refused to continue.
+/// A replica that had got further than its master, which therefore refused to continue.
 pub(super) struct Discard {
-    pub bytes: u64,
+    /// The address of the replica.
+    pub replica: Option<String>,
+    pub bytes: Option<u64>,
+    pub line: Quote,
+    /// The dump from which the master has restarted, if that is why it is behind.
+    pub dump: Option<LoadedDump>,
+}
+
+#[derive(Clone)]
+pub(super) struct LoadedDump {
+    pub age: Option<Dur>,
     pub line: Quote,
 }
 
@@ -91,6 +101,14 @@ pub(super) struct DataHistory {
     held: HeldData,
     redirection: Option<Redirection>,
     receiving: Option<ReceivedCopy>,
+    /// The time and the replication offset of its last full sync.
+    copied_at: Option<(u64, i64)>,
+    /// Whether the previous process ended without a shutdown.
+    was_killed: bool,
+    /// The dump that it has loaded at its start, as long as it has followed no master.
+    dump: Option<LoadedDump>,
+    /// The address of the replica that has last asked it to sync.
+    asking: Option<String>,
     pub copies: Vec<ReceivedCopy>,
     pub empty_starts: Vec<EmptyStart>,
     pub discards: Vec<Discard>,
@@ -119,7 +137,9 @@ impl EmptyStart {
 
 impl DataHistory {
     /// Records that a process begins. Its log may begin too late to show what it loads.
-    pub fn start(&mut self, now: u64, shows_loading: bool) {
+    pub fn start(&mut self, now: u64, shows_loading: bool, was_killed: bool) {
+        self.was_killed = was_killed;
+        self.dump = None;
         self.held = if shows_loading { HeldData::Nothing } else { HeldData::Unknown };
         self.receiving = None;
         self.end_empty_start(now);
@@ -157,6 +177,8 @@ impl DataHistory {
         let quote = || Quote::new(host, line.clock, line.text);
         match fact {
             Some(Fact::FullResync { offset, .. }) => {
+                self.dump = None;
+                self.copied_at = Some((line.clock, *offset));
                 // No line shows CLUSTER REPLICATE, but the master's address changes.
                 if self.copies.last().is_some_and(|last| last.source.address != upstream.address) {
                     self.redirection.get_or_insert(Redirection::Command);
@@ -197,6 +219,24 @@ impl DataHistory {
         }
     }
 
+    /// Returns whether the stream since the last full sync is no more than a master's pings. The
+    /// replica asks in this `line` for the byte at `offset`.
+    fn had_only_pings(&self, line: &Line<'_>, offset: i64) -> bool {
+        const PING_BYTES: u64 = 14;
+        const PING_PERIOD: Dur = Dur::secs(10);
+        let Some((at, base)) = self.copied_at else { return false };
+        let bytes = offset.abs_diff(base).saturating_sub(1);
+        let most_pings = elapsed(at, line.clock).0 / PING_PERIOD.0 + 2;
+        bytes.is_multiple_of(PING_BYTES) && bytes / PING_BYTES <= most_pings
+    }
+
+    fn record_discard(&mut self, bytes: Option<u64>, line: Quote) {
+        if self.discards.len() < MAX_RECORDS {
+            let (replica, dump) = (self.asking.take(), self.dump.clone());
+            self.discards.push(Discard { replica, bytes, line, dump });
+        }
+    }
+
     fn process_text(&mut self, host: HostId, line: &Line<'_>) {
         let quote = || Quote::new(host, line.clock, line.text);
         let find = |phrase: &str| captures(phrase, line.text);
@@ -205,21 +245,37 @@ impl DataHistory {
             self.record_size(CopySize::Keys(keys), quote());
         } else if let Some(bytes) = number("MASTER <-> REPLICA sync: receiving % bytes") {
             self.record_size(CopySize::Bytes(bytes), quote());
+        } else if let Some(seconds) = number("RDB age % seconds") {
+            let age = Some(Dur::secs(seconds.min(u32::MAX.into())));
+            self.dump = self.receiving.is_none().then(|| LoadedDump { age, line: quote() });
+        } else if let Some(found) = find("Trying a partial resynchronization (request ~:%") {
+            self.dump = None;
+            if self.held == (HeldData::Loaded { keys: 0 })
+                && self.had_only_pings(line, found.numbers[0])
+            {
+                self.held = HeldData::Nothing;
+            }
+        } else if let Some(found) = find("Replica ~ asks for synchronization") {
+            self.asking = Some(found.words[0].into());
         } else if find("DB loaded from append only file").is_some() {
+            self.dump = None;
             // The count of keys leaves out the commands that follow the snapshot in the file.
             self.held = HeldData::Uncounted;
         } else if find("DB loaded from disk").is_some() {
             if matches!(self.held, HeldData::Loaded { keys: 0 }) {
                 self.held = HeldData::Nothing;
+                self.dump = None;
             } else {
+                self.dump.get_or_insert_with(|| LoadedDump { age: None, line: quote() });
                 self.record_some_data();
             }
         } else if let Some(found) = find(AHEAD_OF_MASTER) {
-            let bytes = found.numbers[0].abs_diff(found.numbers[1]);
-            if self.discards.len() < MAX_RECORDS {
-                self.discards.push(Discard { bytes, line: quote() });
-            }
+            self.record_discard(Some(found.numbers[0].abs_diff(found.numbers[1])), quote());
         } else if find("Partial resynchronization not accepted: Replication ID").is_some() {
+            let is_soon = |dump: &LoadedDump| elapsed(dump.line.clock, line.clock) < SOON;
+            if self.was_killed && self.dump.as_ref().is_some_and(is_soon) {
+                self.record_discard(None, quote());
+            }
             if self.unexplained_start.is_some_and(|at| elapsed(at, line.clock) < SOON) {
                 self.early_refusal.get_or_insert_with(quote);
             }

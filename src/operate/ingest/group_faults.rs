@@ -44,8 +44,9 @@ impl GroupFault<'_> {
                 tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。")
             }
             Self::TwoMasters { group, addresses } => tr!(
-                "The sentinels name different masters for {group}: {}.",
-                "各哨兵给出的 {group} 的主节点不一致：{}。",
+                "The sentinels name {} different masters for {group}: {}.",
+                "各哨兵给出了 {} 个不同的 {group} 主节点：{}。",
+                addresses.len(),
                 listed(addresses)
             ),
             Self::UnreachableReplica { address } => {
@@ -77,16 +78,22 @@ impl GroupFault<'_> {
     }
 }
 
-/// Returns the doubt about a server that has not been seen to follow the new master.
-pub(super) fn may_be_master(name: &str, master: &str, line: &Quote) -> LogProblem {
+/// Returns the doubt about a server that has not been seen to follow the new master. `line` is its
+/// last one, and `goes_on` says whether that is later than the failover.
+pub(super) fn may_be_master(name: &str, master: &str, line: &Quote, goes_on: bool) -> LogProblem {
     let text = tr!(
         "{name} has not become a replica of {master}.",
         "{name} 还没有成为 {master} 的从节点。"
     );
-    LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
-        "If it is running, it accepts writes too.",
-        "如果它还在运行，那么它也在接受写入。"
-    ))
+    let detail = if goes_on {
+        tr!(
+            "Its log goes on after the failover, so it may still take writes.",
+            "故障转移之后它还有日志，所以它可能仍在接受写入。"
+        )
+    } else {
+        tr!("If it is running, it accepts writes too.", "如果它还在运行，那么它也在接受写入。")
+    };
+    LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(detail)
 }
 
 /// Returns the problem of a replaced master that the sentinels do not reach.

@@ -95,13 +95,19 @@ impl<'a> GroupJudge<'a> {
         self.server_at(address).is_some_and(|found| found.host == server.host)
     }
 
-    /// Returns the servers of this group that have a log.
-    fn members(&self) -> impl Iterator<Item = &'a LoggedProcess> {
-        let mut addresses: BTreeSet<&str> = BTreeSet::new();
+    /// Returns the addresses of all servers that the sentinels have named.
+    fn addresses(&self) -> BTreeSet<&'a str> {
+        let mut addresses = BTreeSet::from_iter(self.views.former_masters.iter().map(|at| &**at));
         for view in self.views.by_host.values() {
             addresses.insert(view.announced_master());
             addresses.extend(view.replicas.keys().map(|at| &**at));
         }
+        addresses
+    }
+
+    /// Returns the servers of this group that have a log.
+    fn members(&self) -> impl Iterator<Item = &'a LoggedProcess> {
+        let addresses = self.addresses();
         let mut members: Vec<&LoggedProcess> = self.servers.all().collect();
         members.retain(|server| {
             let upstream = server.ties.upstream.address.as_deref();
@@ -146,8 +152,9 @@ impl<'a> GroupJudge<'a> {
         let line =
             views.iter().filter_map(|view| view.last.as_ref()).min_by_key(|line| line.clock)?;
         // The log of one sentinel may simply end earlier than those of the others.
-        let is_certain =
+        let are_apart =
             views.iter().all(|view| view.sentinels.values().any(|peer| peer.down.is_some()));
+        let is_certain = are_apart || views.iter().all(|view| view.has_its_first_master);
         let harm = if is_certain { Harm::TwoMasters } else { Harm::Doubt };
         let fault =
             GroupFault::TwoMasters { group: self.name, addresses: named.keys().copied().collect() };
@@ -217,6 +224,11 @@ impl<'a> GroupJudge<'a> {
         if own.is_none() && matches!(others[..], [only] if !is_placed(only)) {
             others.clear();
         }
+        if own.is_some() && self.servers.directory.knows_all_ports() {
+            let addresses = self.addresses();
+            others.retain(|server| addresses.iter().any(|at| self.is_at(server, at)));
+        }
+        let promotion = self.server_at(master).and_then(|server| server.promotions.last());
         let down = self.down_replicas(supporters);
         for server in others {
             let name = self.servers.name(server.host);
@@ -226,8 +238,9 @@ impl<'a> GroupJudge<'a> {
                 verdict.problems.push(stopped(name, line));
             } else if let Some(line) = seen_down {
                 verdict.problems.push(unreachable_master(name, line));
-            } else if let Some(line) = &server.role_line {
-                verdict.problems.push(may_be_master(name, master, line));
+            } else {
+                let goes_on = promotion.is_some_and(|it| it.line.clock < server.last.clock);
+                verdict.problems.push(may_be_master(name, master, &server.last, goes_on));
             }
         }
     }

@@ -56,7 +56,7 @@ pub(super) fn find(trace: &Trace, servers: LoggedServers<'_>, known: &[Incident]
 }
 
 fn is_part_of(incidents: &[Incident], at: u64) -> bool {
-    incidents.iter().any(|incident| incident.period().is_near(at, MARGIN))
+    incidents.iter().any(|incident| incident.time_span().is_near(at, MARGIN))
 }
 
 /// Returns the servers outside a cluster that a command has made masters.

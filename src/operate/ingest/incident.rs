@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::LogPeriod;
 use super::outage::{Outage, Sign, Stretch, UNKNOWN};
+use super::periods::{Period, PeriodEnd};
 use crate::analysis::explain::recap::Recap;
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
@@ -31,6 +32,8 @@ pub(crate) struct Incident {
     pub is_undecided: bool,
     /// Whether the verdict has it too, as a problem.
     pub is_data_loss: bool,
+    /// The outage whose end it tells.
+    pub period: Option<Period>,
 }
 
 /// An option of CLUSTER FAILOVER.
@@ -71,7 +74,7 @@ impl Incident {
         (self.first_time(), self.last_time())
     }
 
-    pub(super) fn period(&self) -> LogPeriod {
+    pub(super) fn time_span(&self) -> LogPeriod {
         LogPeriod { first: self.first_time(), last: self.last_time() }
     }
 
@@ -93,7 +96,12 @@ impl Incident {
     /// Returns how long the outage was. `None` if the logs lack its beginning or its end.
     pub fn length(&self) -> Option<Dur> {
         let (first, last) = self.span();
-        (self.is_over() && self.sign.is_some()).then(|| Dur(last - first))
+        (self.is_over() && self.sign.is_some() && !self.is_data_loss).then(|| Dur(last - first))
+    }
+
+    /// Returns its outage, if that has ended without a failover.
+    pub fn ended_by_return(&self) -> Option<&Period> {
+        self.period.as_ref().filter(|period| period.end == Some(PeriodEnd::Return))
     }
 
     /// Returns the incident in the form that the library has.

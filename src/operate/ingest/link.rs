@@ -1,11 +1,12 @@
 //! A replica's connection to its master, and what the master answered while it was down.
 
+use super::data_history::MAX_RECORDS;
 use super::distance;
-use super::ties::connects_to;
+use super::ties::{Upstream, connects_to};
 use super::verdict::Quote;
 use crate::base::{Dur, tr};
 use crate::trace::Fact;
-use crate::trace::read::{Line, captures};
+use crate::trace::read::captures;
 
 /// A replica's connection to its master.
 #[derive(Default)]
@@ -40,6 +41,21 @@ struct Rejection {
     last: u64,
 }
 
+/// A time in which a replica heard nothing from the master that it had been connected to.
+pub(super) struct Silence {
+    pub master: Upstream,
+    pub first: Quote,
+    /// The first and the last line of an unbroken series of refused connections.
+    pub refusals: Option<(Quote, Quote)>,
+    /// The line in which the master answered again.
+    pub answer: Option<Quote>,
+    /// Whether it has answered, or the replica has another master.
+    pub is_over: bool,
+}
+
+/// A replica tries again every second.
+pub(super) const MAX_RETRY_TIME: Dur = Dur::secs(2);
+
 /// When a replica heard from its master. A link can be down while the master works.
 #[derive(Default)]
 pub(super) struct MasterContact {
@@ -48,36 +64,69 @@ pub(super) struct MasterContact {
     rejection: Option<Rejection>,
     /// When the master stopped answering, if it has not answered since.
     pub silent_since: Option<u64>,
+    pub silences: Vec<Silence>,
+    /// The address from which the last answer came.
+    answered_by: Option<String>,
+}
+
+impl Silence {
+    fn has_other_address_than(&self, master: &Upstream) -> bool {
+        self.master.address.is_some() && self.master.address != master.address
+    }
+
+    fn record_refusal(&mut self, line: &Quote, master: &Upstream) {
+        // A log that begins late names the master only when the replica connects again.
+        self.master.clone_from(master);
+        let (_, last) = self.refusals.get_or_insert_with(|| (line.clone(), line.clone()));
+        if distance(last.clock, line.clock) <= MAX_RETRY_TIME * 2 {
+            last.clone_from(line);
+        }
+    }
 }
 
 impl MasterContact {
-    pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
-        let now = line.clock;
+    /// Applies a line of a replica that follows `master`.
+    pub fn process_line(&mut self, line: &Quote, fact: Option<&Fact>, master: &Upstream) {
+        if self.open_silence().is_some_and(|silence| silence.has_other_address_than(master)) {
+            self.end_silence(None);
+        }
         match fact {
             Some(Fact::SyncDone | Fact::PartialResync { .. }) => {
                 self.rejection = None;
                 self.silent_since = None;
+                self.end_silence(Some(line));
             }
             Some(Fact::Reconfigured { .. } | Fact::ReplicaofEnabled { .. }) => {
                 self.rejection = None;
             }
-            Some(Fact::FullResync { .. }) => self.record_answer(now),
-            Some(Fact::MasterLinkLost | Fact::MasterTimedOut) => {
-                self.silent_since.get_or_insert(now);
+            Some(Fact::FullResync { .. }) => self.record_answer(line, master),
+            Some(Fact::MasterLinkLost | Fact::MasterTimedOut) => self.record_loss(line, master),
+            Some(Fact::MasterModeEnabled { .. } | Fact::ElectionWon { .. } | Fact::TakingOver) => {
+                self.end_silence(None);
             }
             Some(_) => {}
-            None => self.process_text(line.text, now),
+            None => self.process_text(line, master),
         }
     }
 
-    fn process_text(&mut self, text: &str, now: u64) {
+    fn process_text(&mut self, line: &Quote, master: &Upstream) {
+        let (text, now) = (line.text.as_str(), line.clock);
         if let Some(code) = rejection_code(text) {
-            self.record_answer(now);
+            self.record_answer(line, master);
             self.rejection.get_or_insert(Rejection { code, first: now, last: now }).last = now;
         } else if is_sync_error(text) {
             self.silent_since.get_or_insert(now);
+            if is_refusal(text) && self.answered_by.is_some() && self.answered_by == master.address
+            {
+                self.record_loss(line, master);
+            }
+            if is_refusal(text)
+                && let Some(silence) = self.open_silence()
+            {
+                silence.record_refusal(line, master);
+            }
         } else if captures("Master replied to PING", text).is_some() {
-            self.record_answer(now);
+            self.record_answer(line, master);
         } else if connects_to(text).is_some()
             && let Some(answers) = self.answers.last_mut()
         {
@@ -85,12 +134,37 @@ impl MasterContact {
         }
     }
 
-    fn record_answer(&mut self, now: u64) {
-        /// A replica tries again every second.
-        const PAUSE: Dur = Dur::secs(2);
+    fn open_silence(&mut self) -> Option<&mut Silence> {
+        self.silences.last_mut().filter(|silence| !silence.is_over)
+    }
+
+    fn record_loss(&mut self, line: &Quote, master: &Upstream) {
+        self.silent_since.get_or_insert(line.clock);
+        if self.open_silence().is_none() && self.silences.len() < MAX_RECORDS {
+            self.silences.push(Silence {
+                master: master.clone(),
+                first: line.clone(),
+                refusals: None,
+                answer: None,
+                is_over: false,
+            });
+        }
+    }
+
+    fn end_silence(&mut self, answer: Option<&Quote>) {
+        if let Some(silence) = self.open_silence() {
+            silence.answer = answer.cloned();
+            silence.is_over = true;
+        }
+    }
+
+    fn record_answer(&mut self, line: &Quote, master: &Upstream) {
+        self.answered_by.clone_from(&master.address);
+        let now = line.clock;
         self.silent_since = None;
+        self.end_silence(Some(line));
         match self.answers.last_mut() {
-            Some(answers) if distance(answers.last, now) <= PAUSE => {
+            Some(answers) if distance(answers.last, now) <= MAX_RETRY_TIME => {
                 answers.last = now;
                 answers.next_attempt = None;
             }
@@ -143,6 +217,11 @@ pub(super) fn is_sync_error(text: &str) -> bool {
         "I/O error trying to sync with master",
     ];
     ERRORS.iter().any(|phrase| captures(phrase, text).is_some())
+}
+
+/// Returns whether an error says that no process listens at the master's address.
+pub(super) fn is_refusal(error: &str) -> bool {
+    error.ends_with("Connection refused")
 }
 
 /// Returns the code of the error reply, if the line says that a running master refused to sync.

@@ -9,7 +9,8 @@
 //! Start with [`Log`], then [`ingest`], or [`ingest_files`] for logs of any length. `source` reads
 //! lines, `scan` identifies their writers, and `merging` turns them into events. `cluster` and
 //! `watched` (for sentinels) find the milestones of each `incident`, which the library returns as
-//! an [`outage::Outage`]. [`sentinel`] calculates the same failover metrics as the recordings have.
+//! an [`outage::Outage`]. `periods` finds when writes failed, whatever ended that. [`sentinel`]
+//! calculates the same failover metrics as the recordings have.
 //!
 //! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
 //! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `standalone` judge a
@@ -23,6 +24,7 @@ mod causes;
 mod cluster;
 mod collector;
 mod data_history;
+mod discards;
 mod failed_starts;
 mod group_faults;
 mod group_views;
@@ -43,6 +45,7 @@ mod not_a_log;
 mod numbered;
 pub mod outage;
 mod overall;
+pub(crate) mod periods;
 mod process;
 mod scan;
 pub mod sentinel;
@@ -76,6 +79,7 @@ use causes::assign_causes;
 use incident::Incident;
 use merging::merge_logs;
 use outage::Outage;
+use periods::Period;
 use process::LoggedProcess;
 use servers::LoggedServers;
 use ties::AllTies;
@@ -158,6 +162,8 @@ pub(crate) struct Analysis {
     pub all: Ingested,
     /// The outages in chronological order.
     pub incidents: Vec<Incident>,
+    /// The times without a master, or with two, in chronological order.
+    pub periods: Vec<Period>,
     pub verdict: LogVerdict,
     /// The lines that report trouble, by kind.
     pub warnings: Vec<LogWarning>,
@@ -266,15 +272,17 @@ impl MergedLogs {
             events: assign_causes(events, zero, servers, known),
             digest: Digest::default(),
         };
-        let (incidents, verdict) =
+        let (incidents, periods, verdict) =
             overall::find(&trace, servers, &activity, Dur::ms(known.node_timeout));
-        let warnings = warnings.by_kind(&outage_periods(&incidents, activity.end()), &verdict);
+        let mut explained = incident_spans(&incidents, activity.end());
+        explained.extend(periods.iter().map(Period::span));
+        let warnings = warnings.by_kind(&explained, &verdict);
         let outages = incidents.iter().map(Incident::outage).collect();
         let findings = shared_ids::find(&trace);
         let notes = notes.iter().map(Bilingual::to_string).collect();
         let all = Ingested { trace, names, plan, zero, notes, outages, findings };
         let span = span.map(|span| (span.first, span.last));
-        Analysis { all, incidents, verdict, warnings, logs: processes.len(), span }
+        Analysis { all, incidents, periods, verdict, warnings, logs: processes.len(), span }
     }
 }
 
@@ -285,7 +293,7 @@ fn time_zero(events: &[Event], lines: Option<LogPeriod>) -> u64 {
 }
 
 /// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
-fn outage_periods(incidents: &[Incident], end: u64) -> Vec<LogPeriod> {
+fn incident_spans(incidents: &[Incident], end: u64) -> Vec<LogPeriod> {
     let mut periods = Vec::new();
     let unresolved = incident::unresolved(incidents);
     for (i, incident) in incidents.iter().enumerate() {

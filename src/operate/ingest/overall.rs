@@ -4,25 +4,26 @@
 use super::activity::LogActivity;
 use super::incident::{Incident, unresolved};
 use super::link::MasterLink;
+use super::periods::{self, Period, PeriodSources};
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
 use super::startup::StartFailure;
 use super::verdict::{Harm, LogProblem, LogVerdict};
 use super::wipes::{self, Wipe};
-use super::{cluster, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
+use super::{cluster, discards, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
 use crate::base::{Dur, tr};
 use crate::trace::Trace;
 
 /// A little more than the default `down-after-milliseconds`.
 const USUAL_DETECTION: Dur = Dur::secs(35);
 
-/// Returns all outages in chronological order, and the verdict.
+/// Returns the incidents and the periods in chronological order, and the verdict.
 pub(super) fn find(
     trace: &Trace,
     servers: LoggedServers<'_>,
     activity: &LogActivity,
     node_timeout: Dur,
-) -> (Vec<Incident>, LogVerdict) {
+) -> (Vec<Incident>, Vec<Period>, LogVerdict) {
     let end = activity.end().max(trace.events.last().map_or(0, |event| event.clock));
     let (mut incidents, cluster_verdict) =
         cluster::outages(trace, servers, activity, node_timeout, end);
@@ -35,6 +36,17 @@ pub(super) fn find(
 
     let parts = cluster_verdict.into_iter().chain(group_verdicts);
     let mut verdict = verdict(servers, parts, &wipes, end);
+    let periods = periods::find(PeriodSources {
+        trace,
+        servers,
+        activity,
+        incidents: &incidents,
+        node_timeout,
+        failing_until: verdict.has(Harm::Outage).then_some(end),
+    });
+    periods::add_to_incidents(&periods, &mut incidents);
+    verdict.problems.extend(servers.all().filter_map(|it| discards::find(servers, it, &periods)));
+    verdict.sort();
     let detection = (node_timeout * 2).max(USUAL_DETECTION);
     verdict
         .health
@@ -45,7 +57,7 @@ pub(super) fn find(
         incidents[i].advice = verdict.advice();
         incidents[i].is_undecided |= is_undecided;
     }
-    (incidents, verdict)
+    (incidents, periods, verdict)
 }
 
 /// Returns whether a replica has lost its master since `clock`, and the logs `end` before others
@@ -58,7 +70,7 @@ fn may_have_failed_since(clock: u64, servers: LoggedServers<'_>, end: u64, detec
             && !replica.run.is_isolated
             && since >= clock
             && elapsed(since, end) <= detection
-            && master.is_none_or(|master| master.last < since)
+            && master.is_none_or(|master| master.last.clock < since)
     };
     servers.all().any(misses_its_master)
 }
@@ -80,7 +92,6 @@ fn verdict(
     verdict.problems.extend(wipes.iter().map(|wipe| wipe.problem(servers)));
     verdict.problems.extend(wipe_signs::early_promotion(servers));
     verdict.problems.extend(wipe_signs::suspect(servers));
-    verdict.problems.extend(servers.all().filter_map(|it| wipe_signs::discards(servers, it)));
     sync_loops::add_problems(servers, &mut verdict);
     // A failed start takes the place of the problem that it explains, so all must be known.
     for process in servers.processes {
@@ -91,7 +102,6 @@ fn verdict(
         }
     }
     excuse_early_end(&mut verdict, end);
-    verdict.sort();
     verdict
 }
 

@@ -36,6 +36,11 @@ impl<'a> LoggedServers<'a> {
         self.names.host_name(host)
     }
 
+    /// Returns the name of the server at an address, or else the address.
+    pub fn name_at(self, address: &'a str) -> &'a str {
+        self.directory.host_at(address).map_or(address, |host| self.name(host))
+    }
+
     pub fn listed(self, hosts: impl IntoIterator<Item = HostId>) -> String {
         listed(&hosts.into_iter().map(|host| self.name(host)).collect::<Vec<_>>())
     }
@@ -83,7 +88,7 @@ impl<'a> LoggedServers<'a> {
         }
         let refusals = self.all().flat_map(|replica| &replica.refusals);
         let its = refusals.filter(|(at, _)| self.directory.host_at(at) == Some(server.host));
-        its.map(|(_, line)| line).find(|line| line.clock > server.last)
+        its.map(|(_, line)| line).find(|line| line.clock > server.last.clock)
     }
 }
 

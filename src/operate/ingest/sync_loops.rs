@@ -248,7 +248,7 @@ pub(super) fn add_problems(servers: LoggedServers<'_>, verdict: &mut LogVerdict)
 
 fn add_loops_of_replicas(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
     for replica in servers.all() {
-        let Some(found) = replica.full_syncs.as_replica.last_loop(replica.last) else {
+        let Some(found) = replica.full_syncs.as_replica.last_loop(replica.last.clock) else {
             continue;
         };
         let series = found.series;
@@ -267,7 +267,7 @@ fn add_loops_of_replicas(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
 fn add_loops_of_masters(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
     for master in servers.all() {
         for (address, link) in &master.full_syncs.as_master {
-            let Some(found) = link.last_loop(master.last) else { continue };
+            let Some(found) = link.last_loop(master.last.clock) else { continue };
             let series = found.series;
             let may_be_restarts = series.failure.is_none() && series.count < SYNCS_BEYOND_RESTARTS;
             if !may_be_restarts && !is_logged_by_replica(servers, master, series) {
@@ -285,7 +285,7 @@ fn is_logged_by_replica(
 ) -> bool {
     let replicas = servers.all().filter(|replica| may_follow(servers, replica, master));
     let mut loops =
-        replicas.filter_map(|replica| replica.full_syncs.as_replica.last_loop(replica.last));
+        replicas.filter_map(|replica| replica.full_syncs.as_replica.last_loop(replica.last.clock));
     loops.any(|found| found.series.overlaps(series))
 }
 

@@ -173,6 +173,10 @@ impl AllTies {
         all.next().is_none().then_some(first.as_str())
     }
 
+    pub fn knows_all_ports(&self) -> bool {
+        !self.ports.is_empty()
+    }
+
     pub fn had_logged_replica(&self, host: HostId) -> bool {
         self.followed.contains(&host)
     }

@@ -6,7 +6,7 @@ use crate::analysis::explain::gate::Gate;
 use crate::analysis::explain::obstacle::LostMaster;
 use crate::base::Dur;
 use crate::slot::SLOTS;
-use crate::trace::HostId;
+use crate::trace::{HostId, sentinel::SentinelEvent};
 
 /// A line of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +21,10 @@ impl Quote {
         const MAX_BYTES: usize = 400;
         Quote { host, clock, text: text[..text.floor_char_boundary(MAX_BYTES)].into() }
     }
+
+    pub(super) fn of_sentinel(host: HostId, clock: u64, event: &SentinelEvent) -> Quote {
+        Quote::new(host, clock, &format!("{} {event}", event.event.name()))
+    }
 }
 
 pub(super) fn latest<'a>(lines: impl IntoIterator<Item = &'a Quote>) -> Option<Quote> {
@@ -30,11 +34,11 @@ pub(super) fn latest<'a>(lines: impl IntoIterator<Item = &'a Quote>) -> Option<Q
 /// What a problem means for the deployment. The worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Harm {
+    TwoMasters,
     /// Some writes find no master that accepts them.
     Outage,
-    /// Replicas gave up their data for the copy of an empty master.
+    /// Replicas gave up their data for the copy of a master that had none, or older data.
     LostData,
-    TwoMasters,
     /// There may be an outage or a second master. The logs do not decide it.
     Doubt,
     /// A master that was replaced is out of reach, so it may not know that.
@@ -153,7 +157,7 @@ pub(crate) struct LogVerdict {
 }
 
 impl LogVerdict {
-    fn has(&self, harm: Harm) -> bool {
+    pub(super) fn has(&self, harm: Harm) -> bool {
         self.problems.iter().any(|problem| problem.harm == harm)
     }
 
@@ -162,7 +166,7 @@ impl LogVerdict {
         Writes {
             refused: if self.has(Harm::Outage) { None } else { Some(0) },
             unknown: SLOTS,
-            has_two_masters: false,
+            masters: 1,
         }
     }
 

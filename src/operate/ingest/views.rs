@@ -53,6 +53,8 @@ pub(super) struct LoggedView {
     pub has_exited: bool,
     /// The address of the master.
     master: String,
+    /// Whether the log shows the master that it was started with, and no switch since.
+    pub has_its_first_master: bool,
     /// The replica that it has promoted, until it switches to it.
     promoted: Option<String>,
     pub failure: ViewedFailure,
@@ -206,6 +208,7 @@ impl LoggedView {
         self.forget_master();
         self.replicas.clear();
         self.switched_at = Some(line.clock);
+        self.has_its_first_master = false;
         self.last_answer = Some(line);
         std::mem::replace(&mut self.master, to)
     }
@@ -225,6 +228,7 @@ impl LoggedView {
                 self.record_quorum(line);
             }
             Kind::OdownCleared => self.failure.quorum = QuorumState::Missing,
+            Kind::Monitor => self.has_its_first_master = self.switched_at.is_none(),
             Kind::Reboot => self.rebooted = Some(line.clock),
             Kind::Reset => {
                 self.forget_master();

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::link::{is_sync_error, rejection_code};
 use super::meanings::meaning;
+use super::process::LoggedProcess;
 use super::verdict::{LogVerdict, Quote};
 use super::{LogPeriod, distance, elapsed};
 use crate::base::Dur;
@@ -126,13 +127,13 @@ struct WarningKey {
 }
 
 impl Warnings {
-    /// Adds a line if it reports trouble. `started` is when its process started.
+    /// Adds a line if it reports trouble. `process` has not applied it yet.
     pub fn process_line(
         &mut self,
         host: HostId,
         line: &Line<'_>,
         fact: Option<&Fact>,
-        started: Option<u64>,
+        process: Option<&LoggedProcess>,
     ) {
         /// Limits that keep the memory constant. Further lines are counted with earlier ones.
         const MAX_KINDS: usize = 500;
@@ -140,8 +141,14 @@ impl Warnings {
         const PAUSE: Dur = Dur::secs(10);
         let Some(mut class) = classify(line, fact) else { return };
         // Replicas often start a moment before their masters.
+        let started = process.and_then(|process| process.run.started);
         let is_early = started.is_some_and(|at| elapsed(at, line.clock) < Dur::secs(2));
         if is_early && class == LineClass::Symptom && is_sync_error(line.text) {
+            class = LineClass::Routine;
+        }
+        // Valkey says why a cluster is down that is still being created.
+        let is_new = started.is_some() && process.is_some_and(|it| it.reigns.is_empty());
+        if is_new && matches!(fact, Some(Fact::DownBecause { .. })) {
             class = LineClass::Routine;
         }
         let mut key = WarningKey { class, words: kind_of(line.text) };

@@ -1,11 +1,10 @@
 //! Signs in a master's own log that data is lost, or may be.
 
-use super::data_history::{Discard, SentCopy};
+use super::data_history::SentCopy;
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
 use super::verdict::{Harm, LogProblem, Quote};
 use crate::base::tr;
-use crate::support::report::counted;
 
 /// Returns the loss by a server that has become a master before it had any data.
 pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> {
@@ -18,22 +17,6 @@ pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> 
     Some(LogProblem::new(Harm::LostData, text, line).because(tr!(
         "Copy the files of the old master before it rejoins.",
         "请在原主节点重新加入之前备份它的文件。"
-    )))
-}
-
-/// Returns the replication that the replicas of a master had to give up for its data.
-pub(super) fn discards(servers: LoggedServers<'_>, master: &LoggedProcess) -> Option<LogProblem> {
-    let Discard { bytes, line } = master.data.discards.iter().max_by_key(|it| it.bytes)?;
-    let name = servers.name(master.host);
-    let bytes = counted(*bytes, "byte", "字节");
-    let text = tr!(
-        "A replica had {bytes} of replication that its master {name} lacked.",
-        "有从节点比它的主节点 {name} 多出 {bytes}的复制数据。"
-    );
-    let problem = LogProblem { has_cause: true, ..LogProblem::new(Harm::Discarded, text, line) };
-    Some(problem.because(tr!(
-        "A full sync discards them: writes, or only pings.",
-        "全量同步会丢弃这部分数据，它们可能是写入，也可能只是 ping。"
     )))
 }
 

@@ -13,7 +13,7 @@ use slotscope::hunt::{Hunt, WINDOW};
 use slotscope::redis::rules::Version;
 use slotscope::resp::Value as Reply;
 use slotscope::scenario::{self, Scenario};
-use slotscope::trace::log::Logger;
+use slotscope::trace::log::{LogLine, Logger};
 use slotscope::trace::sentinel::Kind;
 use slotscope::trace::{Fact, FailoverKind, HostId, Level, LogLevel};
 use slotscope::world::World;
@@ -91,19 +91,27 @@ do.command = {{ node = "n1", run = "PING" }}
 /// same port, so it must be possible to do without the lines that name the ports.
 pub fn write_logs(world: &World, folder: &Path, has_ports: bool) {
     let mut texts = vec![String::new(); world.plan.nodes.len()];
-    let mut logger = Logger::default();
-    for (i, event) in world.trace.events.iter().enumerate() {
-        let mut lines = Vec::new();
-        logger.lines(&world.trace.events, i, &world.names, &mut lines);
-        lines.retain(|line| matches!(line.level, LogLevel::Notice | LogLevel::Warning));
-        lines.retain(|line| has_ports || !line.text.starts_with("Running mode="));
-        for line in lines {
-            writeln!(texts[event.host.index()], "{line}").expect("written");
+    for (host, line) in log_lines(world) {
+        if has_ports || !line.text.starts_with("Running mode=") {
+            writeln!(texts[host.index()], "{line}").expect("written");
         }
     }
     for (node, text) in world.plan.nodes.iter().zip(texts) {
         std::fs::write(folder.join(format!("{}.log", node.name)), text).expect("written");
     }
+}
+
+/// Returns the lines that all processes log by default, in order.
+pub fn log_lines(world: &World) -> Vec<(HostId, LogLine)> {
+    let mut all = Vec::new();
+    let mut logger = Logger::default();
+    for (i, event) in world.trace.events.iter().enumerate() {
+        let mut lines = Vec::new();
+        logger.lines(&world.trace.events, i, &world.names, &mut lines);
+        lines.retain(|line| matches!(line.level, LogLevel::Notice | LogLevel::Warning));
+        all.extend(lines.into_iter().map(|line| (event.host, line)));
+    }
+    all
 }
 
 /// One vote does not count, because it more often means that logs are missing.

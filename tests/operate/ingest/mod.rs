@@ -31,6 +31,7 @@ transcripts![
     disks,
     lost_data,
     mistakes,
+    periods,
     sentinel_causes,
     sentinel_evidence,
     sentinel_failovers,

@@ -1,6 +1,6 @@
 //! Finds the problems of masters with replicas, and of their sentinels.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::set::{ReplicationSet, active_nodes, master_of, node_at};
 use crate::analysis::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
@@ -48,8 +48,16 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     for set in ReplicationSet::all(w) {
         let is_member = |node: &HostId| set.servers.contains(node);
         let service = &diagnosis.service;
-        let rivals = Vec::from_iter(service.rivals.iter().copied().filter(is_member));
+        // Masters that sentinels know by one name are rivals even if they have never shared data.
+        let writers = Vec::from_iter(service.writers.iter().copied().filter(is_member));
+        let mut rivals = writers.clone();
+        rivals
+            .retain(|it| service.rivals.contains(it) || !set.group.is_empty() && writers.len() > 1);
         let cause = service.causes.iter().find(|cause| is_member(&cause.master)).copied();
+        let named = set.monitoring_sentinels(w).map(|it| it.sentinel.current_address(it.group));
+        if !rivals.is_empty() && BTreeSet::from_iter(named).len() > 1 {
+            diagnosis.add(ProblemKind::Divided, set.watchers(w));
+        }
         diagnosis.add(ProblemKind::TwoMasters, rivals);
         let Some(cause) = cause else { continue };
         // Without sentinels, clients expect the server that was last a master.

@@ -72,8 +72,13 @@ impl ClusterReader<'_> {
     }
 
     fn address_of_old_master(&self, winner: HostId, promoted: u64) -> Option<String> {
-        let promotions = &self.servers.get(winner)?.cluster.promotions;
-        promotions.iter().find(|promotion| promotion.at == promoted)?.old_master.address.clone()
+        let promotions = &self.servers.get(winner)?.promotions;
+        promotions
+            .iter()
+            .find(|promotion| promotion.line.clock == promoted)?
+            .old_master
+            .address
+            .clone()
     }
 
     fn record_succession(&mut self, old: Option<HostId>, new: Option<HostId>) {

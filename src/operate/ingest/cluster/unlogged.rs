@@ -8,8 +8,7 @@ impl ClusterReader<'_> {
     /// Returns the host of a node that certainly wrote none of the logs.
     pub fn host_without_log(&self, node: NodeId) -> Option<HostId> {
         let is_anonymous_winner = |server: &LoggedProcess| {
-            !server.cluster.promotions.is_empty()
-                && node_of(server.host, self.servers.names).is_none()
+            !server.promotions.is_empty() && node_of(server.host, self.servers.names).is_none()
         };
         let host = self.servers.names.owner(node)?;
         let may_have_log =

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::LoggedProcess;
 use crate::analysis::explain::gate::Gate;
-use crate::operate::ingest::{ties::Upstream, verdict::Quote};
+use crate::operate::ingest::verdict::Quote;
 use crate::trace::read::Line;
 use crate::trace::{CantFailover, Fact, FailClearReason, NodeId};
 
@@ -19,7 +19,6 @@ pub(in crate::operate::ingest) struct ClusterMember {
     pub new_identity: Option<Quote>,
     /// The last time that it set or cleared FAIL for each node. `nodes.conf` keeps the marks.
     pub marks: BTreeMap<NodeId, HealthMark>,
-    pub promotions: Vec<LoggedPromotion>,
     pub demotions: Vec<LoggedDemotion>,
 }
 
@@ -34,11 +33,6 @@ pub(in crate::operate::ingest) struct PendingElection {
     /// The gate at which it stands.
     pub gate: Gate,
     pub line: Quote,
-}
-
-pub(in crate::operate::ingest) struct LoggedPromotion {
-    pub at: u64,
-    pub old_master: Upstream,
 }
 
 #[derive(PartialEq)]
@@ -110,13 +104,11 @@ impl LoggedProcess {
             Fact::ElectionWon { .. } | Fact::TakingOver => {
                 run.election = None;
                 run.is_asked_to_take_over = false;
-                self.become_master(line);
+                self.record_promotion(line);
                 self.cluster.has_no_slots = false;
-                let old_master = self.ties.take_upstream();
-                self.cluster.promotions.push(LoggedPromotion { at: line.clock, old_master });
             }
             Fact::Promoted { from } => {
-                if let Some(promotion) = self.cluster.promotions.last_mut() {
+                if let Some(promotion) = self.promotions.last_mut() {
                     promotion.old_master.identify(from);
                 }
             }

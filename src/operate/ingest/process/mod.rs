@@ -4,24 +4,31 @@
 mod cluster;
 mod disk;
 mod problems;
+mod reigns;
 mod start;
 
 use std::collections::BTreeMap;
 
 use super::data_history::DataHistory;
 use super::failed_starts::is_ready;
-use super::link::{MasterContact, MasterLink, is_sync_error};
+use super::link::{MasterContact, MasterLink, is_refusal, is_sync_error};
 use super::startup::StartFailure;
 use super::sync_failure::{SyncCause, SyncFailure};
 use super::sync_loops::FullSyncs;
-use super::ties::{Ties, connects_to};
+use super::ties::{Ties, Upstream, connects_to};
 use super::verdict::Quote;
 use crate::trace::read::{Line, Years, captures};
 use crate::trace::{Fact, HostId};
 use cluster::ClusterMember;
 use disk::DiskErrors;
 
-pub(super) use cluster::{HealthMark, LoggedDemotion, LoggedPromotion, PendingElection};
+pub(super) use cluster::{HealthMark, LoggedDemotion, PendingElection};
+pub(super) use reigns::{Downtime, Reign};
+
+pub(super) struct LoggedPromotion {
+    pub line: Quote,
+    pub old_master: Upstream,
+}
 
 /// The part of the state that a restart resets.
 #[derive(Default)]
@@ -37,7 +44,11 @@ pub(super) struct RunState {
     pub has_synced: bool,
     /// Why its last attempt to sync failed, if a line says so.
     sync_failure: Option<SyncFailure>,
+    /// The last request to shut down.
+    shutdown: Option<Quote>,
     pub exit: Option<Quote>,
+    /// Whether it holds writes back for a manual failover.
+    is_handing_over: bool,
     pub is_replica: bool,
     pub link: MasterLink,
     /// The last `cluster_state`.
@@ -60,8 +71,7 @@ pub(super) struct LoggedProcess {
     first: u64,
     /// The time of the first line of the log.
     pub log_start: Option<u64>,
-    /// The time of the last line.
-    pub last: u64,
+    pub last: Quote,
     /// The role letter of the last line.
     role_letter: Option<char>,
     pub was_ever_replica: bool,
@@ -69,6 +79,8 @@ pub(super) struct LoggedProcess {
     pub role_line: Option<Quote>,
     /// For each address of a master, the last failure to sync, if it was a refused connection.
     pub refusals: BTreeMap<String, Quote>,
+    pub promotions: Vec<LoggedPromotion>,
+    pub reigns: Vec<Reign>,
     pub cluster: ClusterMember,
     pub data: DataHistory,
     pub full_syncs: FullSyncs,
@@ -87,11 +99,13 @@ impl LoggedProcess {
             is_starting: false,
             first: 0,
             log_start: None,
-            last: 0,
+            last: Quote::new(host, 0, ""),
             role_letter: None,
             was_ever_replica: false,
             role_line: None,
             refusals: BTreeMap::new(),
+            promotions: Vec::new(),
+            reigns: Vec::new(),
             cluster: ClusterMember::default(),
             data: DataHistory::default(),
             full_syncs: FullSyncs::default(),
@@ -108,7 +122,15 @@ impl LoggedProcess {
 
     /// Applies a line that is not from a child process. `fact` is its meaning, if it has one.
     pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
-        self.last = line.clock;
+        let previous = self.last.clock;
+        self.last = self.quote(line);
+        self.apply_line(line, fact);
+        if self.is_server() {
+            self.follow_reign(line, fact, previous);
+        }
+    }
+
+    fn apply_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
         if self.role_letter.replace(line.role) != Some(line.role) {
             match line.role {
                 'S' => self.become_replica(line),
@@ -121,7 +143,7 @@ impl LoggedProcess {
         self.ties.process_line(line, fact);
         self.data.process_line(self.host, line, fact, &self.ties.upstream);
         self.full_syncs.process_line(self.host, line, fact);
-        self.contact.process_line(line, fact);
+        self.contact.process_line(&self.last, fact, &self.ties.upstream);
         match fact {
             Some(fact) => {
                 self.apply_server_fact(line, fact);
@@ -161,6 +183,13 @@ impl LoggedProcess {
         self.run.link = MasterLink::Unknown;
         self.run.sync_failure = None;
         self.run.election = None;
+        self.run.is_handing_over = false;
+    }
+
+    fn record_promotion(&mut self, line: &Line<'_>) {
+        self.become_master(line);
+        let old_master = self.ties.take_upstream();
+        self.promotions.push(LoggedPromotion { line: self.quote(line), old_master });
     }
 
     fn lose_link(&mut self, line: &Line<'_>) {
@@ -188,10 +217,12 @@ impl LoggedProcess {
     fn apply_server_fact(&mut self, line: &Line<'_>, fact: &Fact) {
         match fact {
             Fact::ByeBye | Fact::Exited { .. } => self.run.exit = Some(self.quote(line)),
-            Fact::MasterModeEnabled { .. } => {
-                self.become_master(line);
-                self.ties.take_upstream();
+            Fact::ShutdownRequested => self.run.shutdown = Some(self.quote(line)),
+            Fact::ManualRequested { .. } | Fact::FailoverRequested { .. } => {
+                self.run.is_handing_over = true;
             }
+            Fact::ManualTimedOut | Fact::FailoverAborted { .. } => self.run.is_handing_over = false,
+            Fact::MasterModeEnabled { .. } => self.record_promotion(line),
             Fact::MasterLinkLost | Fact::MasterTimedOut => self.lose_link(line),
             Fact::FullResync { .. } => {
                 self.run.link = MasterLink::Down(self.quote(line));
@@ -218,7 +249,7 @@ impl LoggedProcess {
         } else if is_sync_error(line.text) || SyncCause::of_transfer(line.text).is_some() {
             self.record_sync_failure(line);
             if let Some(address) = &self.ties.upstream.address {
-                if line.text.ends_with("Connection refused") {
+                if is_refusal(line.text) {
                     self.refusals.insert(address.clone(), self.quote(line));
                 } else {
                     self.refusals.remove(address);

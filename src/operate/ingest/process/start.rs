@@ -28,6 +28,7 @@ impl LoggedProcess {
         let is_restart = before.is_some();
         let has_banner = self.is_starting;
         let is_new = is_restart || has_banner || is_start_up(line.text);
+        let was_killed = is_restart && self.run.exit.is_none();
         self.run =
             RunState { started: is_new.then_some(line.clock), is_restart, ..RunState::default() };
         self.role_letter = None;
@@ -37,7 +38,7 @@ impl LoggedProcess {
         self.log_start = Some(self.log_start.map_or(line.clock, |at| at.min(line.clock)));
         // The lines about loading are missing if a process first appears after them.
         let shows_loading = has_banner || is_start_up(line.text) && !is_ready(line.text);
-        self.data.start(line.clock, shows_loading);
+        self.data.start(line.clock, shows_loading, was_killed);
         self.full_syncs.restart();
         Some(Fact::Started { boot: u32::from(is_new), pid: line.pid })
     }

@@ -86,7 +86,7 @@ fn has_rejoined(host: HostId, marks: &[&HealthMark], servers: LoggedServers<'_>)
     let Some(ok) = node.ok_line() else { return false };
     marks.iter().all(|mark| {
         let has_ended =
-            servers.get(mark.line.host).is_some_and(|observer| observer.last < ok.clock);
+            servers.get(mark.line.host).is_some_and(|observer| observer.last.clock < ok.clock);
         has_ended && node.has_stepped_down_since(mark.line.clock)
     })
 }

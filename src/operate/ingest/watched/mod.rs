@@ -159,7 +159,7 @@ impl SentinelReader<'_> {
             self.record_vote(host, now, leader, *epoch);
             return;
         }
-        let line = Quote::new(host, now, &format!("{} {event}", event.event.name()));
+        let line = Quote::of_sentinel(host, now, event);
         if event.event == Kind::Tilt {
             self.idleness.tilts.insert(host, line.clone());
         } else if event.event == Kind::TiltOver {

@@ -37,7 +37,7 @@ pub(super) fn writes(deployment: &Deployment) -> Writes {
     Writes {
         refused: Some(SLOTS - accepted.len() - unknown),
         unknown,
-        has_two_masters: has_two_masters || writing_rivals.len() > 1,
+        masters: writing_rivals.len().max(1 + usize::from(has_two_masters)),
     }
 }
 
