@@ -161,6 +161,7 @@ step_plans() {
     done
     tests/analysis/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
     tests/analysis/advice/real/survey.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12
+    tests/analysis/advice/real/outages.py --slotscope "$slotscope" "${servers[@]}" --seeds 0..29 --jobs 6
 }
 
 step_fuzz() {

@@ -35,7 +35,7 @@ const ABOUT_THE_RUN: [(&str, RunCheck); 8] = [
     ("lients cannot write|some writes fail|The cluster is down", |run| {
         run.lately(|w| !Service::of(w).is_up() || sentinels_mislead(w))
     }),
-    ("wo masters accept writes|accept writes to the same keys|are masters at the same", |run| {
+    ("masters accept writes|accept writes to the same keys|are masters at the same", |run| {
         run.lately(|w| !Service::of(w).rivals.is_empty() || count_writers(w) > 1)
     }),
     ("No failover took place", |run| {

@@ -1,10 +1,12 @@
 //! The simulator judges its own tools. `ingest` gets the logs of a run, and `what-if` the replies
 //! at a random moment, also with one process left out. What they, `explain` and the caption say
-//! must be true in that run. They may say less.
+//! must be true in that run. They may say less, except that `ingest` must tell of every outage
+//! that the logs show.
 
 #![allow(clippy::disallowed_types)] // the JSON has floats
 
 mod claims;
+mod outages;
 
 use std::path::Path;
 use std::process::Command;
@@ -23,10 +25,12 @@ use crate::support::program::{optimised, output};
 use crate::support::random::Case;
 use crate::support::{no_mistakes, sweep};
 use claims::Run;
+use outages::OutageJudge;
 
 const RANDOM_CASES: u64 = 300;
 /// The words with which `ingest` points at lost data.
-const LOSS_SIGNS: [&str; 3] = ["bytes of replication", "without data", "empty master"];
+const LOSS_SIGNS: [&str; 4] =
+    ["bytes of replication", "without data", "empty master", "since that dump"];
 
 /// A scenario, and the request that opens it in the player.
 struct Subject {
@@ -73,7 +77,7 @@ impl Subject {
 
         let run = Run::advance(&mut truth, moment);
         judge("the caption", &run, &self.caption(moment));
-        for text in ingest(&truth, absent, folder.path()) {
+        for text in ingest(&truth, absent, folder.path(), "") {
             judge(&format!("ingest at {moment}"), &run, &text);
         }
         for left_out in [String::new(), truth.address(run.nodes[absent])] {
@@ -85,7 +89,7 @@ impl Subject {
         }
 
         let run = Run::advance(&mut truth, length - moment);
-        for text in ingest(&truth, absent, folder.path()) {
+        for text in ingest(&truth, absent, folder.path(), "") {
             judge("ingest", &run, &text);
         }
         // That run goes on until the deployment has recovered.
@@ -100,6 +104,27 @@ impl Subject {
             &slotscope(&format!("explain {file} --no-plan --budget 0"), folder.path()),
         );
         mistakes
+    }
+
+    /// Returns the number of outages that the logs show, and what `ingest` has got wrong about any.
+    fn outage_mistakes(&self) -> (usize, Vec<String>) {
+        let mut truth = Truth::formed(&self.scenario, Level::Notice);
+        if truth.world.formed_at.is_none() {
+            return (0, Vec::new());
+        }
+        truth.advance(self.scenario.script.over());
+        let folder = tempfile::tempdir().expect("a folder");
+        let nodes = self.scenario.plan.nodes.len() as u64;
+        let absent = Rng::named(0, &self.name).below64(nodes) as usize;
+        let [whole, partial] = ingest(&truth, absent, folder.path(), "--json")
+            .map(|text| OutageJudge::new(&truth.world, &serde_json::from_str(&text).ok()?));
+        let Some(whole) = whole else { return (0, Vec::new()) };
+        let mut mistakes = [whole.omissions(), whole.false_bounds()].concat();
+        for mistake in partial.iter().flat_map(OutageJudge::false_bounds) {
+            mistakes.push(format!("without log {absent}, {mistake}"));
+        }
+        let named = mistakes.iter().map(|mistake| format!("{}: {mistake}", self.name));
+        (whole.logged_outages().len(), named.collect())
     }
 
     fn caption(&self, moment: Dur) -> String {
@@ -128,26 +153,70 @@ impl Subject {
 
 fn slotscope(arguments: &str, folder: &Path) -> String {
     let mut command = Command::new(optimised());
-    command.args(arguments.split(' ')).current_dir(folder);
+    command.args(arguments.split_whitespace()).current_dir(folder);
     let printed = output(command.env("LC_ALL", "C.UTF-8").env("COLUMNS", "1000"));
     assert!(matches!(printed.code, Some(0..=2)), "{arguments}: {}", printed.err);
     printed.out
 }
 
 /// Returns the reports on all logs, and on all but that of one node.
-fn ingest(truth: &Truth, absent: usize, folder: &Path) -> [String; 2] {
+fn ingest(truth: &Truth, absent: usize, folder: &Path, options: &str) -> [String; 2] {
+    let timeout = truth.world.plan.detection_time().as_ms();
+    let command = format!("ingest logs --node-timeout {timeout} {options}");
+    let command = if truth.world.is_cluster() { command } else { format!("ingest logs {options}") };
     let logs = folder.join("logs");
     std::fs::create_dir_all(&logs).expect("a folder");
     write_logs(&truth.world, &logs, true);
-    let whole = slotscope("ingest logs", folder);
+    let whole = slotscope(&command, folder);
     let name = &truth.world.plan.nodes[absent].name;
     std::fs::remove_file(logs.join(format!("{name}.log"))).expect("a log");
-    [whole, slotscope("ingest logs", folder)]
+    [whole, slotscope(&command, folder)]
 }
 
 fn assert_truthful(subjects: &[Subject]) {
     let mistakes: Vec<String> = subjects.par_iter().flat_map(Subject::mistakes).collect();
     no_mistakes("These sentences contradict their runs:", &mistakes);
+}
+
+/// `least` is the number of logged outages that the subjects must have.
+fn assert_outages_are_told(subjects: &[Subject], least: usize) {
+    let (counts, mistakes): (Vec<usize>, Vec<_>) =
+        subjects.par_iter().map(Subject::outage_mistakes).unzip();
+    let count: usize = counts.iter().sum();
+    println!("{} runs, {count} causes of outages in their logs", subjects.len());
+    no_mistakes("ingest contradicts these runs:", &mistakes.concat());
+    assert!(count >= least, "only {count}");
+}
+
+#[test]
+fn the_judge_notices_omitted_and_invented_outages() {
+    let text = "title = 't'
+        replication.replicas = 1
+        step = [{ at = '1s', do.kill = 'n1', for = '8s' }]";
+    let scenario = scenario::parse("t", text, Path::new("")).expect("a scenario");
+    let truth = Truth::after(&scenario);
+    let judge = |report: Value| OutageJudge::new(&truth.world, &report).expect("equal clocks");
+    assert_eq!(judge(json!({"periods": []})).omissions().len(), 1);
+    let early = json!({"from": "01 Jan 2026 00:00:00.500", "to": "01 Jan 2026 00:00:01.500"});
+    assert_eq!(judge(json!({"periods": [early]})).false_bounds().len(), 1);
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn ingest_tells_of_the_outages_in_a_few_random_runs() {
+    assert_outages_are_told(&Vec::from_iter((0..sweep::choose(12, 40)).map(Subject::random)), 5);
+}
+
+#[test]
+#[ignore = "slow: .ci/run reports"]
+fn optimised_ingest_tells_of_every_outage_in_random_runs() {
+    assert_outages_are_told(&Vec::from_iter((0..RANDOM_CASES).map(Subject::random)), 150);
+}
+
+#[test]
+#[ignore = "slow: .ci/run reports"]
+fn optimised_ingest_tells_of_every_outage_in_built_in_runs() {
+    assert_outages_are_told(&Subject::built_in(), 100);
 }
 
 #[test]
@@ -193,7 +262,7 @@ fn optimised_ingest_points_at_most_losses() {
         truth.advance(subject.scenario.script.over());
         (truth.lost() > 0).then(|| {
             let folder = tempfile::tempdir().expect("a folder");
-            let [report, _] = ingest(&truth, 0, folder.path());
+            let [report, _] = ingest(&truth, 0, folder.path(), "");
             (subject.name.clone(), LOSS_SIGNS.iter().any(|sign| report.contains(sign)))
         })
     };
