@@ -15,69 +15,39 @@ const MAX_INCIDENTS: usize = 4;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
 const REMARKS_PER_END: usize = 3;
 
-/// What the logs show about the replacement of a master. `new` is its successor.
-enum LoggedTakeover<'a> {
-    Undecided,
-    NotReplaced,
-    NotLogged,
-    Forced { new: &'a str, option: FailoverOption },
-    Untimed { new: &'a str },
-    Manual { new: &'a str, length: Dur },
-    AtMost { new: &'a str, length: Dur },
-    Timed { new: &'a str, length: Dur },
-}
-
-impl<'a> LoggedTakeover<'a> {
-    fn of(incident: &'a Incident) -> Self {
-        let new = match incident.recap.successor.as_deref() {
-            Some(new) => new,
-            None if incident.is_undecided => return Self::Undecided,
-            None if incident.is_over() && incident.is_master_known => return Self::NotReplaced,
-            None => return Self::NotLogged,
-        };
-        if let Some(option) = incident.option {
-            return Self::Forced { new, option };
-        }
-        match incident.length() {
-            None => Self::Untimed { new },
-            Some(length) if incident.recap.milestones.is_manual => Self::Manual { new, length },
-            Some(length) if incident.sign == Some(Sign::LastLine) => Self::AtMost { new, length },
-            Some(length) => Self::Timed { new, length },
-        }
-    }
-
-    fn describe(self, old: &str) -> String {
-        match self {
-            Self::Undecided => tr!(
+/// Says what the logs show about the replacement of a master.
+fn takeover_sentence(incident: &Incident) -> String {
+    let old = &incident.recap.master;
+    let Some(new) = &incident.recap.successor else {
+        return if incident.is_undecided {
+            tr!(
                 "The logs do not show whether {old} was replaced.",
                 "日志中看不出 {old} 是否被接替。"
-            ),
-            Self::NotReplaced => tr!("{old} was not replaced.", "{old} 没有被接替。"),
-            Self::NotLogged => {
-                tr!("No log shows that {old} was replaced.", "没有日志表明 {old} 已被接替。")
-            }
-            Self::Forced { new, option } => tr!(
-                "{new} took over from {old} by CLUSTER FAILOVER {}.",
-                "{new} 通过 CLUSTER FAILOVER {} 接替了 {old}。",
-                option.word()
-            ),
-            Self::Untimed { new } => tr!("{new} replaced {old}.", "{new} 接替了 {old}。"),
-            Self::Manual { new, length } => tr!(
-                "{new} took over from {old} by command in {}.",
-                "{new} 按命令接替了 {old}，用时 {}。",
-                length.rounded()
-            ),
-            Self::AtMost { new, length } => tr!(
-                "{new} replaced {old} after at most {}.",
-                "{new} 接替了 {old}，最多用时 {}。",
-                length.rounded()
-            ),
-            Self::Timed { new, length } => tr!(
-                "{new} replaced {old} after {}.",
-                "{new} 接替了 {old}，用时 {}。",
-                length.rounded()
-            ),
-        }
+            )
+        } else if incident.is_over() && incident.is_master_known {
+            tr!("{old} was not replaced.", "{old} 没有被接替。")
+        } else {
+            tr!("No log shows that {old} was replaced.", "没有日志表明 {old} 已被接替。")
+        };
+    };
+    if let Some(option) = incident.option.map(FailoverOption::word) {
+        return tr!(
+            "{new} took over from {old} by CLUSTER FAILOVER {option}.",
+            "{new} 通过 CLUSTER FAILOVER {option} 接替了 {old}。"
+        );
+    }
+    let Some(time) = incident.length().map(Dur::rounded) else {
+        return tr!("{new} replaced {old}.", "{new} 接替了 {old}。");
+    };
+    if incident.recap.milestones.is_manual {
+        tr!(
+            "{new} took over from {old} by command in {time}.",
+            "{new} 按命令接替了 {old}，用时 {time}。"
+        )
+    } else if incident.sign == Some(Sign::LastLine) {
+        tr!("{new} replaced {old} after at most {time}.", "{new} 接替了 {old}，最多用时 {time}。")
+    } else {
+        tr!("{new} replaced {old} after {time}.", "{new} 接替了 {old}，用时 {time}。")
     }
 }
 
@@ -143,7 +113,7 @@ fn incident_sentence(incident: &Incident) -> String {
     let sentence = match &incident.title {
         Some(title) if incident.is_over() => tr!("{title}.", "{title}。"),
         Some(title) => tr!("{title} when the logs end.", "日志结束时，{title}。"),
-        None => LoggedTakeover::of(incident).describe(&incident.recap.master),
+        None => takeover_sentence(incident),
     };
     let told = incident.length().unwrap_or_default();
     match &incident.period {

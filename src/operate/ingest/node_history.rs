@@ -37,14 +37,6 @@ impl ScheduledElection {
     }
 }
 
-/// The step at which a manual failover has timed out.
-pub(super) enum ManualObstacle {
-    NoOffset,
-    NotCaughtUp,
-    NoElection,
-    NotElected,
-}
-
 /// What has happened on a node since it last started or took over, mostly according to its own log.
 #[derive(Default)]
 pub(super) struct NodeHistory {
@@ -62,8 +54,8 @@ pub(super) struct NodeHistory {
     /// In a manual failover, when the master paused writes, when its offset arrived, and when the
     /// node had caught up.
     pub paused: Option<u64>,
-    offset_known: Option<u64>,
-    caught_up: Option<u64>,
+    pub offset_known: Option<u64>,
+    pub caught_up: Option<u64>,
     pub scheduled: Option<ScheduledElection>,
     pub elections: Vec<u64>,
     /// The epoch of the last election.
@@ -144,17 +136,5 @@ impl NodeHistory {
     pub fn time_without_master(&self) -> Option<Dur> {
         let lost = self.link_lost_at.or(self.timed_out)?;
         self.commanded_at?.checked_sub(lost).map(Dur)
-    }
-
-    pub fn manual_obstacle(&self) -> ManualObstacle {
-        if !self.elections.is_empty() {
-            ManualObstacle::NotElected
-        } else if self.option.is_some() || self.caught_up.is_some() {
-            ManualObstacle::NoElection
-        } else if self.offset_known.is_some() {
-            ManualObstacle::NotCaughtUp
-        } else {
-            ManualObstacle::NoOffset
-        }
     }
 }

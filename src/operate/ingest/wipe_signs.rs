@@ -1,9 +1,8 @@
 //! Signs in a master's own log that data is lost, or may be.
 
 use super::data_history::SentCopy;
-use super::process::LoggedProcess;
 use super::servers::LoggedServers;
-use super::verdict::{Harm, LogProblem, Quote};
+use super::verdict::{Harm, LogProblem};
 use crate::base::tr;
 
 /// Returns the loss by a server that has become a master before it had any data.
@@ -23,51 +22,26 @@ pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> 
 /// Returns the doubt about a master that may have started empty, if there is no other log.
 pub(super) fn suspect(servers: LoggedServers<'_>) -> Option<LogProblem> {
     let [master] = servers.processes else { return None };
-    Some(PossibleWipe::find(master)?.problem(servers.name(master.host)))
-}
-
-/// A sign in a master's log that a replica may have lost its data.
-enum PossibleWipe<'a> {
-    RefusedHistory(&'a Quote),
-    CopiedEmptyStart(&'a SentCopy),
-}
-
-impl<'a> PossibleWipe<'a> {
-    fn find(master: &'a LoggedProcess) -> Option<PossibleWipe<'a>> {
-        if let Some(line) = &master.data.early_refusal {
-            return Some(PossibleWipe::RefusedHistory(line));
-        }
-        let start = master.data.empty_starts.first()?;
-        if start.is_restart || !start.refused_history {
-            return None;
-        }
-        start.copied_by.first().map(PossibleWipe::CopiedEmptyStart)
+    let name = servers.name(master.host);
+    if let Some(line) = &master.data.early_refusal {
+        let text = tr!(
+            "{name} started, and a replica with another history has to copy whatever it loaded.",
+            "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
+        );
+        return Some(LogProblem::new(Harm::Doubt, text, line).because(tr!(
+            "The earlier lines of its log say why it started, and whether it loaded any data.",
+            "它为什么启动、是否加载了数据，请看更早的日志。"
+        )));
     }
-
-    fn problem(self, name: &str) -> LogProblem {
-        match self {
-            PossibleWipe::RefusedHistory(line) => {
-                let text = tr!(
-                    "{name} started, and a replica with another history has to copy whatever it \
-                     loaded.",
-                    "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
-                );
-                LogProblem::new(Harm::Doubt, text, line).because(tr!(
-                    "The earlier lines of its log say why it started, and whether it loaded \
-                     any data.",
-                    "它为什么启动、是否加载了数据，请看更早的日志。"
-                ))
-            }
-            PossibleWipe::CopiedEmptyStart(SentCopy { replica, line }) => {
-                let text = tr!(
-                    "{name} started without data, and {replica} copied it.",
-                    "{name} 启动时没有数据，{replica} 随后复制了它。"
-                );
-                LogProblem::new(Harm::Doubt, text, line).because(tr!(
-                    "Unless that replica was new, its data is lost. Its log shows that.",
-                    "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
-                ))
-            }
-        }
-    }
+    let start =
+        master.data.empty_starts.first().filter(|it| !it.is_restart && it.refused_history)?;
+    let SentCopy { replica, line } = start.copied_by.first()?;
+    let text = tr!(
+        "{name} started without data, and {replica} copied it.",
+        "{name} 启动时没有数据，{replica} 随后复制了它。"
+    );
+    Some(LogProblem::new(Harm::Doubt, text, line).because(tr!(
+        "Unless that replica was new, its data is lost. Its log shows that.",
+        "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
+    )))
 }

@@ -1,8 +1,8 @@
 //! Finds cluster failovers in `notice`-level logs.
 //!
 //! The reader follows each node through the events. `outcomes` records the incidents, `detection`
-//! dates their beginning, and `unlogged` infers what nodes without a log have done. `remarks` has
-//! the words.
+//! dates their beginning, and `unlogged` infers what nodes without a log have done. `remarks`
+//! describes elections.
 
 mod detection;
 mod outcomes;

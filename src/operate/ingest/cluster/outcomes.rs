@@ -1,12 +1,12 @@
 //! Records an incident when a failover ends, when a failed master returns, or when the logs end.
 
 use super::detection::FailureEvidence;
-use super::remarks::{self, ClusterRemark};
-use super::{ClusterReader, FailureEnd, NodeFailure};
-use crate::base::{Dur, SimTime};
-use crate::operate::ingest::incident::{FailoverOption, Incident};
+use super::{ClusterReader, FailureEnd, remarks};
+use crate::base::{Dur, SimTime, tr};
+use crate::operate::ingest::incident::Incident;
+use crate::operate::ingest::outage::{Sign, time_of_day};
 use crate::operate::ingest::{
-    causes::node_of, elapsed, hosts::abbreviated, node_history::NodeHistory, outage::Sign,
+    causes::node_of, elapsed, hosts::abbreviated, node_history::NodeHistory,
     process::LoggedProcess, shards::Succession,
 };
 use crate::trace::{HostId, NodeId, phase::Phase};
@@ -44,7 +44,7 @@ impl ClusterReader<'_> {
             self.add_election_delay(&mut incident, host);
         } else if let Some(option) = log.option {
             incident.option = Some(option);
-            incident.remarks = forced_remarks(winner, log, option, &failure);
+            incident.remarks = remarks::forced(winner, log, option, failure.failed.map(|it| it.at));
         }
         log.add_milestones(&mut incident.recap.milestones);
         incident.recap.milestones.promoted = Some(SimTime(now));
@@ -96,12 +96,13 @@ impl ClusterReader<'_> {
         let Some(asked) = log.commanded_at.take() else { return };
         let name = self.servers.name(host);
         let mut incident = Incident::new(None, Some((asked, Sign::Command)));
-        incident.title = Some(remarks::timeout_title(name));
+        incident.title =
+            Some(tr!("A manual failover on {name} timed out", "{name} 上的手动故障转移超时了"));
         incident.recap.milestones.is_manual = true;
         incident.option = log.option;
         incident.lasted_until = Some(now);
         incident.ended = Some(now);
-        incident.remarks.push(remarks::manual_timeout(name, log.manual_obstacle()));
+        incident.remarks.push(remarks::manual_timeout(name, log));
         incident.remarks.extend(remarks::refusals(log, self.servers.names));
         log.elections.clear();
         log.denied.clear();
@@ -137,7 +138,7 @@ impl ClusterReader<'_> {
             FailureEnd::Unknown if !candidates.is_empty() => incident.is_undecided = true,
             FailureEnd::Unknown => self.close_attempts(&mut incident, node),
             FailureEnd::Back => {
-                incident.remarks.push(ClusterRemark::Back { at: now }.text());
+                incident.remarks.push(tr!("it was back at {}", "它在 {} 恢复", time_of_day(now)));
                 self.close_attempts(&mut incident, node);
             }
         }
@@ -159,10 +160,13 @@ impl ClusterReader<'_> {
     }
 
     fn add_unlogged_winner(&self, incident: &mut Incident, winner: Option<HostId>) {
-        incident.remarks.push(ClusterRemark::UnloggedWinner.text());
+        incident.remarks.push(tr!(
+            "the new master left no log, so its election is known only from other nodes",
+            "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
+        ));
         incident.recap.successor = Some(match winner {
             Some(host) => self.servers.name(host).to_string(),
-            None => remarks::unknown_winner(),
+            None => tr!("A node whose log is missing", "一个没有日志的节点"),
         });
     }
 
@@ -170,7 +174,10 @@ impl ClusterReader<'_> {
     fn close_attempts(&mut self, incident: &mut Incident, node: NodeId) {
         let tried = self.contenders(node);
         if tried.is_empty() {
-            incident.remarks.push(ClusterRemark::NoAttempt.text());
+            incident.remarks.push(tr!(
+                "no log shows a replica that tried to take over",
+                "日志中没有从节点尝试接替"
+            ));
         }
         for host in tried {
             let log = self.hosts.entry(host).or_default();
@@ -219,25 +226,8 @@ impl ClusterReader<'_> {
             return;
         }
         let mut incident = Incident::new(None, Some((since, Sign::Command)));
-        incident.title = Some(remarks::cluster_down_title());
+        incident.title = Some(tr!("The cluster is down", "集群不可用"));
         incident.lasted_until = Some(end);
         self.incidents.push(incident);
     }
-}
-
-/// Says what a failover with FORCE or TAKEOVER has skipped.
-fn forced_remarks(
-    replica: &str,
-    log: &NodeHistory,
-    option: FailoverOption,
-    failure: &NodeFailure,
-) -> Vec<String> {
-    let mut remarks = vec![ClusterRemark::SkippedSync { replica, option }];
-    if let Some(before) = log.time_without_master() {
-        remarks.push(ClusterRemark::LostMasterEarlier { replica, before });
-    }
-    if let Some(failed) = failure.failed {
-        remarks.push(ClusterRemark::MarkedFail { at: failed.at });
-    }
-    remarks.into_iter().map(ClusterRemark::text).collect()
 }

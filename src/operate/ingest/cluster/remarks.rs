@@ -1,78 +1,38 @@
-//! The words for the incidents of a cluster.
+//! The words for elections and manual failovers in a cluster.
 
 use crate::base::{Dur, Lang, tr};
 use crate::operate::ingest::incident::FailoverOption;
-use crate::operate::ingest::node_history::{DelayParts, ManualObstacle, NodeHistory};
+use crate::operate::ingest::node_history::{DelayParts, NodeHistory};
 use crate::operate::ingest::outage::time_of_day;
 use crate::redis::registry::Registry;
 use crate::support::report::counted;
 use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{DenyReason, Fact};
 
-/// A note about how an outage began or ended.
-pub(super) enum ClusterRemark<'a> {
-    MarkedFail {
-        at: u64,
-    },
-    Back {
-        at: u64,
-    },
-    UnloggedWinner,
-    NoAttempt,
-    /// A failover with this option does not wait for the master.
-    SkippedSync {
-        replica: &'a str,
-        option: FailoverOption,
-    },
-    LostMasterEarlier {
-        replica: &'a str,
-        before: Dur,
-    },
-}
-
-impl ClusterRemark<'_> {
-    pub fn text(self) -> String {
-        match self {
-            Self::MarkedFail { at } => {
-                tr!(
-                    "the master was marked FAIL at {}",
-                    "主节点在 {} 被标记为 FAIL",
-                    time_of_day(at)
-                )
-            }
-            Self::Back { at } => tr!("it was back at {}", "它在 {} 恢复", time_of_day(at)),
-            Self::UnloggedWinner => tr!(
-                "the new master left no log, so its election is known only from other nodes",
-                "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
-            ),
-            Self::NoAttempt => {
-                tr!("no log shows a replica that tried to take over", "日志中没有从节点尝试接替")
-            }
-            Self::SkippedSync { replica, option } => tr!(
-                "{} does not wait for the master's data, and the logs do not show how much of it \
-                 {replica} lacked",
-                "{} 不等待主节点的数据，日志中看不出 {replica} 缺少多少数据",
-                option.word()
-            ),
-            Self::LostMasterEarlier { replica, before } => tr!(
-                "{replica} had lost its master {} before the command",
-                "命令发出前 {}，{replica} 已与主节点断开",
-                before.rounded()
-            ),
-        }
+/// Says what a failover with FORCE or TAKEOVER has skipped. `marked` is when the master was marked
+/// FAIL.
+pub(super) fn forced(
+    replica: &str,
+    log: &NodeHistory,
+    option: FailoverOption,
+    marked: Option<u64>,
+) -> Vec<String> {
+    let mut remarks = vec![tr!(
+        "{} does not wait for the master's data, and the logs do not show how much of it {replica} \
+         lacked",
+        "{} 不等待主节点的数据，日志中看不出 {replica} 缺少多少数据",
+        option.word()
+    )];
+    if let Some(before) = log.time_without_master().map(Dur::rounded) {
+        remarks.push(tr!(
+            "{replica} had lost its master {before} before the command",
+            "命令发出前 {before}，{replica} 已与主节点断开"
+        ));
     }
-}
-
-pub(super) fn cluster_down_title() -> String {
-    tr!("The cluster is down", "集群不可用")
-}
-
-pub(super) fn timeout_title(name: &str) -> String {
-    tr!("A manual failover on {name} timed out", "{name} 上的手动故障转移超时了")
-}
-
-pub(super) fn unknown_winner() -> String {
-    tr!("A node whose log is missing", "一个没有日志的节点")
+    if let Some(at) = marked.map(time_of_day) {
+        remarks.push(tr!("the master was marked FAIL at {at}", "主节点在 {at} 被标记为 FAIL"));
+    }
+    remarks
 }
 
 /// Describes the delay that a replica announced for its election.
@@ -94,20 +54,15 @@ pub(super) fn election_delay(name: &str, ms: i64, parts: Option<DelayParts>) -> 
 }
 
 /// Says how far a manual failover had come when it timed out.
-pub(super) fn manual_timeout(name: &str, obstacle: ManualObstacle) -> String {
-    match obstacle {
-        ManualObstacle::NoOffset => {
-            tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
-        }
-        ManualObstacle::NotCaughtUp => {
-            tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
-        }
-        ManualObstacle::NoElection => {
-            tr!("{name} did not start an election", "{name} 没有发起选举")
-        }
-        ManualObstacle::NotElected => {
-            tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
-        }
+pub(super) fn manual_timeout(name: &str, log: &NodeHistory) -> String {
+    if !log.elections.is_empty() {
+        tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
+    } else if log.option.is_some() || log.caught_up.is_some() {
+        tr!("{name} did not start an election", "{name} 没有发起选举")
+    } else if log.offset_known.is_some() {
+        tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
+    } else {
+        tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
     }
 }
 
