@@ -369,7 +369,8 @@ impl<'a> Contest<'a> {
         } else if outcome.lost > best.lost {
             Some(RemedyFlaw::LosesWrites)
         } else {
-            (outcome.standing < best.standing).then_some(RemedyFlaw::Weak(outcome.standing))
+            (outcome.standing < best.standing)
+                .then(|| RemedyFlaw::Weak(outcome.problems.first().cloned()))
         }
     }
 
@@ -379,8 +380,8 @@ impl<'a> Contest<'a> {
         let mut rejections = Vec::new();
         for remedy in self.remedies().filter(|&remedy| remedy != IDLE) {
             let found = all.iter().find_map(|&case| Some((self.flaw(remedy, case)?, Some(case))));
-            let standing = self.worst_outcome(remedy, &all).standing;
-            let (flaw, case) = found.unwrap_or((RemedyFlaw::Weak(standing), None));
+            let left = self.worst_outcome(remedy, &all).problems.first().cloned();
+            let (flaw, case) = found.unwrap_or((RemedyFlaw::Weak(left), None));
             rejections.push(RejectedRemedy {
                 remedy: self.candidate(remedy).remedy.clone(),
                 flaw,

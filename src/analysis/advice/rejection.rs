@@ -1,9 +1,9 @@
 //! Why a remedy that was rehearsed is no plan.
 
 use super::clauses::step_clauses;
+use super::diagnosis::Problem;
 use super::directory::Directory;
 use super::remedy::Remedy;
-use super::standing::Standing;
 use crate::base::tr;
 use crate::trace::HostId;
 
@@ -13,8 +13,8 @@ pub(super) enum RemedyFlaw {
     Unfinished,
     Discards(Vec<HostId>),
     LosesWrites,
-    /// It leaves the deployment no better than this.
-    Weak(Standing),
+    /// It leaves this problem, which is the worst.
+    Weak(Option<Problem>),
 }
 
 #[derive(Clone, Debug)]
@@ -38,9 +38,10 @@ impl RejectedRemedy {
                 tr!("it discards data of {names}", "它会丢弃 {names} 的数据")
             }
             RemedyFlaw::LosesWrites => tr!("it loses more writes", "它会丢失更多写入"),
-            RemedyFlaw::Weak(Standing::Split) => tr!("it leaves two masters", "之后仍有两个主节点"),
-            RemedyFlaw::Weak(Standing::Outage) => tr!("writes still fail", "之后仍然无法写入"),
-            RemedyFlaw::Weak(_) => tr!("it solves too little", "它解决的问题太少"),
+            RemedyFlaw::Weak(Some(problem)) => {
+                tr!("after that, {}", "之后{}", problem.describe(directory))
+            }
+            RemedyFlaw::Weak(None) => tr!("it changes nothing", "它不起作用"),
         };
         let steps = step_clauses(&self.remedy, directory).join(&tr!(", then ", "，然后"));
         match &self.supposition {

@@ -189,7 +189,7 @@ impl Advice {
 
 pub(crate) fn no_remedy() -> String {
     tr!(
-        "None of the simulated remedies is safe and helps.",
+        "Each simulated remedy was unsafe, or did not help.",
         "演练过的办法要么不安全，要么不起作用。"
     )
 }

@@ -17,12 +17,20 @@ const REMARKS_PER_END: usize = 3;
 
 /// Says what the logs show about the replacement of a master.
 fn takeover_sentence(incident: &Incident) -> String {
-    let old = &incident.recap.master;
+    let (old, milestones) = (&incident.recap.master, &incident.recap.milestones);
     let Some(new) = &incident.recap.successor else {
         return if incident.is_undecided {
             tr!(
                 "The logs do not show whether {old} was replaced.",
                 "日志中看不出 {old} 是否被接替。"
+            )
+        } else if let (Some(marked), Some(back)) = (milestones.failed, incident.ended)
+            && !milestones.by_sentinels
+        {
+            let time = Dur(back.saturating_sub(marked.0)).readable();
+            tr!(
+                "{old} was marked FAIL for {time}, and was not replaced.",
+                "{old} 被标记为 FAIL 达 {time}，没有被接替。"
             )
         } else if incident.is_over() && incident.is_master_known {
             tr!("{old} was not replaced.", "{old} 没有被接替。")
@@ -39,7 +47,7 @@ fn takeover_sentence(incident: &Incident) -> String {
     let Some(time) = incident.length().map(Dur::rounded) else {
         return tr!("{new} replaced {old}.", "{new} 接替了 {old}。");
     };
-    if incident.recap.milestones.is_manual {
+    if milestones.is_manual {
         tr!(
             "{new} took over from {old} by command in {time}.",
             "{new} 按命令接替了 {old}，用时 {time}。"
@@ -68,13 +76,13 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
     let Some(longest) = incidents.iter().max_by_key(|incident| duration(incident)) else {
         return tr!("No failover in these logs.", "这些日志中没有故障转移。");
     };
-    let outages = incidents.iter().filter(|it| it.period.is_some()).count();
+    let outages = incidents.iter().filter(|it| is_outage(it)).count();
     let all = if outages > replaced.len() {
         counted(outages, "outage", "次不可用")
     } else {
         counted(replaced.len(), "failover", "次故障转移")
     };
-    let is_timed = longest.length().is_some() || longest.ended_by_return().is_some();
+    let is_timed = longest.length().is_some() || longest.recap.successor.is_none();
     match replaced[..] {
         _ if outages.max(replaced.len()) > 1 && is_timed => {
             let sentence = incident_sentence(longest);
@@ -83,8 +91,8 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
         _ if outages.max(replaced.len()) > 1 => {
             tr!("These logs show {all}.", "这些日志中有 {all}。")
         }
+        _ if incidents.len() == 1 || is_outage(longest) => incident_sentence(longest),
         [only] => incident_sentence(only),
-        _ if incidents.len() == 1 || longest.period.is_some() => incident_sentence(longest),
         _ => tr!(
             "These logs show {}, but no completed failover.",
             "这些日志中有 {}，但没有完成的故障转移。",
@@ -93,12 +101,20 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
     }
 }
 
+fn is_outage(incident: &Incident) -> bool {
+    let milestones = &incident.recap.milestones;
+    incident.period.is_some() || milestones.failed.is_some() && !milestones.is_manual
+}
+
 /// Returns the best known length of an incident's outage.
 fn duration(incident: &Incident) -> Option<Dur> {
     let least = incident.period.as_ref().map(Period::at_least);
     match incident.sign {
-        Some(Sign::LastLine) => least,
         _ if incident.ended_by_return().is_some() => least,
+        None | Some(Sign::LastLine) => {
+            let (noticed, (_, last)) = (incident.recap.milestones.failed, incident.span());
+            least.max(noticed.map(|at| Dur(last.saturating_sub(at.0))))
+        }
         _ => least.max(incident.length()),
     }
 }
@@ -201,6 +217,7 @@ pub(super) fn add_incident(
 fn add_period(report: &mut Report, analysis: &Analysis, period: &Period) {
     let span = format_span((period.from, period.to));
     report.text(match period.at_most {
+        Some(_) if period.first_line.is_none() => tr!("{span}.", "{span}。"),
         Some(most) => {
             let most = most.readable();
             tr!("{span}. It lasted at most {most}.", "{span}。最多持续了 {most}。")

@@ -45,8 +45,8 @@ pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) 
         report.text(writes.sentence());
     } else {
         report.text(tr!(
-            "No line shows that writes fail in the end.",
-            "没有哪行日志表明最终写入会失败。"
+            "No line shows that writes fail when the logs end.",
+            "没有哪行日志表明日志结束时仍有写入失败。"
         ));
     }
 }

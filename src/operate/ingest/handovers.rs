@@ -176,9 +176,9 @@ impl HandoverKind {
                 ))
             }
             HandoverKind::Demotion => Some(tr!(
-                "the log of that node says why. If it won an election, look for a stall, a restart \
-                 or a network fault of {name}",
-                "原因见那个节点的日志。如果它是选举上位的，请排查 {name} 是否卡顿、重启或断网过"
+                "that is normal after its last slot has been moved. Otherwise, look for a stall, a \
+                 restart or a network fault of {name}",
+                "如果它的最后一个槽已被迁走，这是正常现象。否则请排查 {name} 是否卡顿、重启或断网过"
             )),
             _ => None,
         }

@@ -100,8 +100,9 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "Unable to partial resync with replica",
         localized(
-            "A replica had missed more than `repl-backlog-size` holds, and needed a full sync.",
-            "从节点缺少的数据超出了 `repl-backlog-size`，只能全量同步。",
+            "A replica needed a full sync. It had missed more than `repl-backlog-size` holds, or \
+             the backlog was new.",
+            "从节点只能全量同步：它缺少的数据超出了 `repl-backlog-size`，或者积压缓冲区是新建的。",
         ),
     ),
     (

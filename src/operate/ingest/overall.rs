@@ -45,7 +45,7 @@ pub(super) fn find(
         failing_until: verdict.has(Harm::Outage).then_some(end),
     });
     periods::add_to_incidents(&periods, &mut incidents);
-    verdict.problems.extend(servers.all().filter_map(|it| discards::find(servers, it, &periods)));
+    verdict.problems.extend(discards::find(servers, &periods));
     verdict.sort();
     let detection = (node_timeout * 2).max(USUAL_DETECTION);
     verdict

@@ -209,10 +209,13 @@ impl LogVerdict {
         self.problems.first()?.gate
     }
 
-    /// Puts the worst problem first. Of equal ones, one with a known cause comes first, and then
-    /// the one with the earliest gate.
+    /// Puts the worst problem first. Of equal ones, one with a known cause comes first, then a
+    /// doubt about which server is the master, and then the one with the earliest gate.
     pub(super) fn sort(&mut self) {
-        self.problems.sort_by_key(|p| (p.harm, !p.has_cause, p.gate.is_none(), p.gate));
+        self.problems.sort_by_key(|p| {
+            let is_about_masters = p.harm == Harm::Doubt && p.gate == Some(Gate::Clients);
+            (p.harm, !p.has_cause, !is_about_masters, p.gate.is_none(), p.gate)
+        });
     }
 
     /// Combines the verdicts for two parts of a deployment.

@@ -171,7 +171,11 @@ impl ClusterReader<'_> {
                         self.failures.remove(node);
                     }
                     FailClearReason::MasterWithoutSlots => self.record_slots_served(&[*node], now),
-                    _ => self.close_failure(*node, now, FailureEnd::Back),
+                    _ => {
+                        // The line says that nobody has served its slots.
+                        self.failures.entry(*node).and_modify(|it| it.is_missed = true);
+                        self.close_failure(*node, now, FailureEnd::Back);
+                    }
                 }
             }
             Fact::StateChanged { ok: true } => self.record_ok_state(host, now),

@@ -44,7 +44,14 @@ impl ClusterReader<'_> {
             self.add_election_delay(&mut incident, host);
         } else if let Some(option) = log.option {
             incident.option = Some(option);
-            incident.remarks = remarks::forced(winner, log, option, failure.failed.map(|it| it.at));
+            let end = old_host.and_then(|old| self.hosts.get(&old)?.down);
+            // Valkey can send this command itself, once its replica has caught up.
+            incident.remarks =
+                if matches!(end, Some((_, Sign::Exit))) && log.time_without_master().is_none() {
+                    vec![tr!("the master handed over as it shut down", "主节点在关闭时完成了交接")]
+                } else {
+                    remarks::forced(winner, log, option, failure.failed.map(|it| it.at))
+                };
         }
         log.add_milestones(&mut incident.recap.milestones);
         incident.recap.milestones.promoted = Some(SimTime(now));

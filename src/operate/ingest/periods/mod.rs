@@ -63,6 +63,9 @@ pub(crate) struct Period {
     pub at_most: Option<Dur>,
     /// `None` if it goes on when the logs end.
     pub end: Option<PeriodEnd>,
+    /// The server whose promotion has ended it.
+    successor: Option<String>,
+    /// `None` if no line marks the beginning.
     pub first_line: Option<Quote>,
     pub last_line: Option<Quote>,
 }
@@ -88,11 +91,22 @@ impl Period {
                     "不可用已持续至少 {time}，仍未恢复"
                 );
             }
-            (Some(PeriodEnd::Failover), _) => tr!("{who} {was} replaced", "{who} 被接替"),
+            (Some(PeriodEnd::Failover), _) => match &self.successor {
+                Some(new) => tr!("{new} took over from {who}", "{new} 接替 {who}"),
+                None => tr!("{who} {was} replaced", "{who} 被接替"),
+            },
+            (_, Lapse::Stopped) if let (None, Some(most)) = (&self.first_line, self.at_most) => {
+                let most = most.readable();
+                return tr!(
+                    "{who} restarted without a logged shutdown, and {was} down for between {time} \
+                     and {most}",
+                    "{who} 重启了，此前没有关闭的记录，不可用的时间在 {time} 到 {most} 之间"
+                );
+            }
             (_, Lapse::Stopped) => tr!("{who} {was} started again", "{who} 重新启动"),
             (_, Lapse::Silent) => tr!("{who} replied again", "{who} 恢复响应"),
             (_, Lapse::ClusterDown) => {
-                tr!("the cluster's state was ok again", "集群状态恢复为 ok")
+                tr!("{who} reported cluster_state:ok again", "{who} 重新报告 cluster_state:ok")
             }
             (_, Lapse::DiskError) => {
                 tr!("{who} could write to the disk again", "{who} 能重新写入磁盘")
@@ -178,6 +192,7 @@ fn join(spells: &[Spell], sources: PeriodSources<'_>, takeovers: &Takeovers<'_>)
     } else {
         Some(PeriodEnd::Return)
     };
+    let promotion = takeovers.promotion_between(last_return, last.to + NEWS_TIME.0);
     let mut decisive = Vec::from_iter(spells);
     if end == Some(PeriodEnd::Return) {
         decisive.retain(|spell| spell.end == SpellEnd::Return);
@@ -196,8 +211,9 @@ fn join(spells: &[Spell], sources: PeriodSources<'_>, takeovers: &Takeovers<'_>)
             elapsed(at, lines.map(|line| line.clock).fold(last.to, u64::max)) + NEWS_TIME
         }),
         end,
+        successor: promotion.map(|line| sources.servers.name(line.host).into()),
         first_line: first.first_line.clone(),
-        last_line: last.last_line.clone(),
+        last_line: last.last_line.as_ref().or(promotion).cloned(),
     })
 }
 

@@ -93,7 +93,9 @@ pub(super) fn find(sources: PeriodSources<'_>, takeovers: &Takeovers<'_>) -> Vec
             (spell.from, spell.sign, spell.first_line) = (until, Sign::Command, None);
         }
     }
-    spells.retain(|spell| spell.from < spell.to);
+    // A start can take less time than logs resolve.
+    let is_restart = |spell: &Spell| spell.lapse == Lapse::Stopped && spell.end == SpellEnd::Return;
+    spells.retain(|spell| spell.from < spell.to || spell.from == spell.to && is_restart(spell));
     spells.sort_by_key(|spell| spell.from);
     spells
 }
@@ -136,6 +138,8 @@ impl<'a> SpellFinder<'a> {
             spell.sign = Sign::Link;
         } else if downtime.is_shutdown {
             spell.sign = Sign::Exit;
+        } else if downtime.is_crash {
+            spell.first_line = None;
         }
         let replaced = self.takeovers.of_master(Some(host), None, spell.from);
         let back = downtime.end.as_ref();
@@ -186,10 +190,15 @@ impl<'a> SpellFinder<'a> {
         self.spells.push(spell);
     }
 
+    /// Returns the line with which a master served again, if it was stopped when a spell began.
+    fn restart_of(&self, spell: &Spell) -> Option<&'a Quote> {
+        let server = self.sources.servers.get(spell.host?)?;
+        server.reign_at(spell.from)?.restart_around(spell.from)
+    }
+
     /// Adds a time in which sentinels considered a master down. They may miss a late restart.
     fn add_suspicion(&mut self, mut spell: Spell) {
-        let server = spell.host.and_then(|host| self.sources.servers.get(host));
-        let back = server.and_then(|it| it.reign_at(spell.from)?.restart_around(spell.from));
+        let back = self.restart_of(&spell);
         if let Some(line) = back {
             let replaced = self.takeovers.of_master(spell.host, None, spell.from);
             let is_late = replaced.is_some_and(|at| at <= line.clock);
@@ -225,11 +234,14 @@ impl<'a> SpellFinder<'a> {
         let mut spell = Spell::since(Lapse::Silent, host, name, noticed);
         let cleared = incident.last_time();
         if end == SpellEnd::Return {
-            // The mark stays for two node timeouts, even if the master is back at once.
-            if elapsed(noticed, cleared) <= self.sources.node_timeout * 2 + MAX_RETRY_TIME {
-                return;
+            // The mark stays for two node timeouts and until the next pong, even if the master is
+            // back at once.
+            let is_late = elapsed(noticed, cleared) * 2 > self.sources.node_timeout * 5;
+            match self.restart_of(&spell) {
+                Some(line) => spell.close(end, line.clock, Some(line)),
+                None if is_late => spell.close(end, cleared.saturating_sub(PING_PERIOD.0), None),
+                None => return,
             }
-            spell.close(end, cleared.saturating_sub(PING_PERIOD.0), None);
         } else if end == SpellEnd::Takeover {
             // Other nodes may learn late of a winner without a log.
             let Some(SimTime(promoted)) = milestones.promoted else { return };

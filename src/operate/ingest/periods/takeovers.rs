@@ -58,8 +58,13 @@ impl<'a> Takeovers<'a> {
     }
 
     pub fn has_one_between(&self, from: u64, to: u64) -> bool {
-        let mut times = self.logged.iter().map(Takeover::at).chain(self.unlogged.iter().copied());
-        times.any(|at| (from..=to).contains(&at))
+        let is_unlogged = self.unlogged.iter().any(|at| (from..=to).contains(at));
+        is_unlogged || self.promotion_between(from, to).is_some()
+    }
+
+    pub fn promotion_between(&self, from: u64, to: u64) -> Option<&'a Quote> {
+        let lines = self.logged.iter().map(|takeover| &takeover.promotion.line);
+        lines.filter(|line| (from..=to).contains(&line.clock)).max_by_key(|line| line.clock)
     }
 
     /// Returns when a master that fails at `failed` is replaced, which may be earlier. It is known
@@ -123,6 +128,7 @@ impl<'a> Takeovers<'a> {
                 to: last.clock,
                 sign: Sign::Command,
                 at_most: None,
+                successor: None,
                 end: is_over.then_some(PeriodEnd::StepDown),
                 first_line: Some(first.clone()),
                 last_line: Some(last.clone()),

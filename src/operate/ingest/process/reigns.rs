@@ -20,6 +20,8 @@ pub(in crate::operate::ingest) struct Downtime {
     pub previous: u64,
     pub first: Quote,
     pub is_shutdown: bool,
+    /// Whether `first` is from the next process, because the last one has logged no end.
+    pub is_crash: bool,
     /// The line with which it served again.
     pub end: Option<Quote>,
 }
@@ -82,8 +84,16 @@ impl LoggedProcess {
                 // A master takes no writes while it waits to shut down.
                 let request = self.run.shutdown.clone().filter(|_| lapse == Lapse::Stopped);
                 let is_shutdown = request.is_some();
+                let is_crash = self.run.is_restart && self.run.started == Some(line.clock);
                 let first = request.unwrap_or_else(quote);
-                reign.downtimes.push(Downtime { lapse, previous, first, is_shutdown, end: None });
+                reign.downtimes.push(Downtime {
+                    lapse,
+                    previous,
+                    first,
+                    is_shutdown,
+                    is_crash,
+                    end: None,
+                });
             }
             _ => {}
         }

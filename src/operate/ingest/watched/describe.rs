@@ -117,7 +117,9 @@ fn describe_attempts(failed: &FailedAttempts, names: &Registry) -> Vec<String> {
             }
         }
     }
-    if let Some(next) = failed.aborts().next_back().and_then(|last| last.next_attempt) {
+    if let Some(next) = failed.aborts().next_back().and_then(|last| last.next_attempt)
+        && !failed.is_over
+    {
         let at = &time_of_day(next)[.."10:05:20".len()];
         remarks.push(tr!("next attempt at {at}", "下一次尝试在 {at}"));
     }

@@ -271,7 +271,7 @@ impl Trouble {
             ));
         } else if advice.plans().is_empty() {
             report.aside(tr!(
-                "No simulated script is known to be safe and to help. Details: -v",
+                "The simulations found no safe script that helps. Reasons: -v",
                 "演练过的脚本中，没有确认安全且有效的。详情：-v"
             ));
         }
