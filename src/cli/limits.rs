@@ -129,6 +129,8 @@ fn input_limits() -> Vec<Limit> {
             .with_effect("skipped; a file that begins with such a line is rejected"),
         Limit::new("log with the newest line first", size(ingest::MAX_TURNED_BYTES as u64))
             .with_effect("rejected; reverse it with `tac`"),
+        Limit::new("restarts, syncs or lost connections in one log", grouped(ingest::MAX_RECORDS))
+            .with_effect("later ones are only in the timeline"),
         Limit::new("events in the logs of one `ingest`", grouped(ingest::MAX_EVENTS))
             .with_effect("rejected; select a time with `--from` and `--to`"),
         Limit::new("request to `play --browser`", size(browser::MAX_BODY_BYTES)),

@@ -217,7 +217,9 @@ pub(super) fn add_incident(
 fn add_period(report: &mut Report, analysis: &Analysis, period: &Period) {
     let span = format_span((period.from, period.to));
     report.text(match period.at_most {
-        Some(_) if period.first_line.is_none() => tr!("{span}.", "{span}。"),
+        Some(_) if period.first_line.is_none() => {
+            tr!("It was back with this line:", "恢复时的日志：")
+        }
         Some(most) => {
             let most = most.readable();
             tr!("{span}. It lasted at most {most}.", "{span}。最多持续了 {most}。")

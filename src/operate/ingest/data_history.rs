@@ -10,7 +10,7 @@ use crate::trace::{Fact, HostId};
 /// A replica that waits for its master copies it within this time after its start.
 pub(super) const SOON: Dur = Dur::secs(300);
 /// A limit that keeps the memory constant.
-pub(super) const MAX_RECORDS: usize = 10_000;
+pub(crate) const MAX_RECORDS: usize = 10_000;
 
 const AHEAD_OF_MASTER: &str = "Partial resynchronization not accepted: Requested offset for second \
                                ID was %, but I can reply up to %";

@@ -86,6 +86,7 @@ use ties::AllTies;
 use verdict::LogVerdict;
 use warnings::{LogWarning, Warnings};
 
+pub(crate) use data_history::MAX_RECORDS;
 pub use source::{Hearer, LogFile, MAX_LOG_BYTES, MAX_LOG_LINE, MAX_TURNED_BYTES, Source, is_log};
 
 /// The text of one log, which several processes may have written to.

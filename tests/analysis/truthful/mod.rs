@@ -53,9 +53,12 @@ impl Subject {
     }
 
     fn random(number: u64) -> Subject {
-        let text = Case::random(number).text();
-        let scenario = scenario::parse("case", &text, Path::new("")).expect("a scenario");
-        Subject { name: format!("random {number}"), scenario, request: json!({"text": text}) }
+        Subject::of_text(format!("random {number}"), &Case::random(number).text())
+    }
+
+    fn of_text(name: String, text: &str) -> Subject {
+        let scenario = scenario::parse("case", text, Path::new("")).expect("a scenario");
+        Subject { name, scenario, request: json!({"text": text}) }
     }
 
     /// Returns the false sentences of all tools.
@@ -199,6 +202,14 @@ fn the_judge_notices_omitted_and_invented_outages() {
     assert_eq!(judge(json!({"periods": []})).omissions().len(), 1);
     let early = json!({"from": "01 Jan 2026 00:00:00.500", "to": "01 Jan 2026 00:00:01.500"});
     assert_eq!(judge(json!({"periods": [early]})).false_bounds().len(), 1);
+}
+
+#[test]
+fn the_upper_bound_holds_for_a_server_that_logs_only_its_start() {
+    let text = "title = 't'
+        replication.replicas = 0
+        step = [{ at = '5s', do.kill = 'n1', for = '8s' }]";
+    assert_outages_are_told(&[Subject::of_text("alone".into(), text)], 0);
 }
 
 #[test]

@@ -143,7 +143,8 @@ impl<'a> OutageJudge<'a> {
             if invented > LATENCY && (!is_cut_off || cuts.is_empty()) {
                 mistakes.push(format!("writes worked for {invented} from {from:?} to {to:?}"));
             }
-            let real = self.account.outages.iter().find(|it| it.span.overlap(from, to) > Dur::ZERO);
+            let real =
+                self.account.outages.iter().find(|it| it.span.from <= to && from <= it.span.to);
             if let Some((most, real)) = at_most.zip(real.and_then(logged_length))
                 && most < real
                 && cuts.is_empty()

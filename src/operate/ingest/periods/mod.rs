@@ -97,10 +97,14 @@ impl Period {
             },
             (_, Lapse::Stopped) if let (None, Some(most)) = (&self.first_line, self.at_most) => {
                 let most = most.readable();
+                let length = if self.at_least() < Dur::secs(1) {
+                    tr!("at most {most}", "最多 {most}")
+                } else {
+                    tr!("between {time} and {most}", "介于 {time} 和 {most} 之间")
+                };
                 return tr!(
-                    "{who} restarted without a logged shutdown, and {was} down for between {time} \
-                     and {most}",
-                    "{who} 重启了，此前没有关闭的记录，不可用的时间在 {time} 到 {most} 之间"
+                    "{who} restarted without a logged shutdown, and {was} down for {length}",
+                    "{who} 重启了，此前没有关闭的记录，不可用的时间{length}"
                 );
             }
             (_, Lapse::Stopped) => tr!("{who} {was} started again", "{who} 重新启动"),
@@ -223,7 +227,8 @@ fn earliest_start(spells: &[Spell], activity: &LogActivity) -> Option<u64> {
     let mut earliest = first.from;
     for spell in spells.iter().filter(|spell| spell.lapse <= Lapse::Silent) {
         if spell.host != first.host || first.sign != Sign::Exit {
-            earliest = earliest.min(activity.last_silence_before(spell.host?, first.from)?);
+            earliest = earliest
+                .min(activity.last_silence_before(spell.host?, first.from.saturating_sub(1))?);
         }
     }
     Some(earliest)
