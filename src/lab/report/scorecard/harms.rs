@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::finding::JUMP;
 use super::{Amount, Case, Role, Row, SIGNIFICANCE, Side};
 use crate::lab::bounds::Value;
 use crate::lab::measure::Metrics;
@@ -97,7 +98,7 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
         Metric::FailedRequests | Metric::StaleReads | Metric::Gap | Metric::GapOf(_) if is_rare => {
             false
         }
-        Metric::Lost if is_rare => !loses_only_what_others_refuse(case),
+        Metric::Lost if is_rare => !has_only_more_to_lose(case),
         // The row of wiped data says it better.
         Metric::KeysLost => !trials.any(|row| Metric::MastersWiped.is_positive(&row.metrics)),
         // A second master shows that other clients than these would have lost writes.
@@ -119,16 +120,14 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
     }
 }
 
-/// Returns whether the variant that loses most writes has the fewest futile requests. It has then
-/// recovered sooner from a first fault, and so had more to lose in a second one.
-fn loses_only_what_others_refuse(case: &Case<'_>) -> bool {
-    let extremes = |metric: Metric| {
-        let row = row(case, &metric, Role::Harm);
-        let (low, high) = row.extremes().filter(|(low, _)| low.is_mostly_harmed())?;
-        Some((low.variant, high.variant))
-    };
-    let both = extremes(Metric::Lost).zip(extremes(Metric::FailedRequests));
-    both.is_some_and(|((_, loses_most), (fails_least, _))| loses_most == fails_least)
+/// Returns whether the variant that loses most writes has only had more to lose in a second fault,
+/// because it recovered sooner from the first.
+fn has_only_more_to_lose(case: &Case<'_>) -> bool {
+    let [lost, downtime] = [Metric::Lost, Metric::Downtime].map(|it| row(case, &it, Role::Harm));
+    lost.extremes().zip(downtime.extremes()).is_some_and(|((least, most), (fastest, slowest))| {
+        let is_alike = most.mean() < JUMP * least.mean();
+        is_alike && most.variant == fastest.variant && slowest.mean() > fastest.mean()
+    })
 }
 
 fn has_trouble(row: &TrialRow) -> bool {
