@@ -146,9 +146,8 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), Dea
     start_replicas_if_all_are_down(operator)?;
     let w = operator.world();
     let mut heirs = Vec::new();
-    let mut kept_masters = Vec::new();
+    let mut sole_holders = Vec::new();
     for shard in TroubledShard::all(w) {
-        kept_masters.extend(operator.kept_among(&[shard.master]));
         let Some(heir) = shard.heir(operator) else { continue };
         let is_better = match operator.kept_among(&[shard.master, heir]) {
             Some(kept) => kept == heir,
@@ -156,10 +155,12 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), Dea
         };
         if is_better || w.node_id(shard.master) != Some(shard.id) {
             heirs.push(heir);
+        } else if w.dataset(heir).keys() == 0 {
+            sole_holders.push(shard.master);
         }
     }
-    // A takeover can restore the majority, which would elect the replicas of these masters too.
-    operator.bring_back(&kept_masters)?;
+    // A takeover can restore the majority, which would elect their empty replicas too.
+    operator.bring_back(&sole_holders)?;
     promote(operator, &heirs, Promotion::Takeover)?;
     restore(operator)
 }
