@@ -121,7 +121,7 @@ const INCIDENTS: &[Incident] = &[
             "At the end, two masters accept writes",
             "n1 and n3",
             "Repair the network",
-            "n1 accepts",
+            "written to n1",
         ],
         unwanted: &[],
     },

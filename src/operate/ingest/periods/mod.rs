@@ -115,7 +115,7 @@ impl Period {
             (_, Lapse::DiskError) => {
                 tr!("{who} could write to the disk again", "{who} 能重新写入磁盘")
             }
-            (_, _) => {
+            _ => {
                 tr!("{who} gave up a manual failover", "{who} 放弃手动故障转移")
             }
         };
