@@ -370,7 +370,7 @@ impl<'a> Contest<'a> {
             Some(RemedyFlaw::LosesWrites)
         } else {
             (outcome.standing < best.standing)
-                .then(|| RemedyFlaw::Weak(outcome.problems.first().cloned()))
+                .then(|| RemedyFlaw::Weak(outcome.problems.first().cloned().map(Box::new)))
         }
     }
 
@@ -380,7 +380,7 @@ impl<'a> Contest<'a> {
         let mut rejections = Vec::new();
         for remedy in self.remedies().filter(|&remedy| remedy != IDLE) {
             let found = all.iter().find_map(|&case| Some((self.flaw(remedy, case)?, Some(case))));
-            let left = self.worst_outcome(remedy, &all).problems.first().cloned();
+            let left = self.worst_outcome(remedy, &all).problems.first().cloned().map(Box::new);
             let (flaw, case) = found.unwrap_or((RemedyFlaw::Weak(left), None));
             rejections.push(RejectedRemedy {
                 remedy: self.candidate(remedy).remedy.clone(),

@@ -14,7 +14,7 @@ pub(super) enum RemedyFlaw {
     Discards(Vec<HostId>),
     LosesWrites,
     /// It leaves this problem, which is the worst.
-    Weak(Option<Problem>),
+    Weak(Option<Box<Problem>>),
 }
 
 #[derive(Clone, Debug)]

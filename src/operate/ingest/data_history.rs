@@ -1,5 +1,7 @@
 //! Follows where the data of one server came from: its files, a master, or nowhere.
 
+use std::collections::BTreeSet;
+
 use super::elapsed;
 use super::ties::Upstream;
 use super::verdict::Quote;
@@ -109,6 +111,8 @@ pub(super) struct DataHistory {
     dump: Option<LoadedDump>,
     /// The address of the replica that has last asked it to sync.
     asking: Option<String>,
+    /// The addresses of all that have.
+    pub replicas: BTreeSet<String>,
     pub copies: Vec<ReceivedCopy>,
     pub empty_starts: Vec<EmptyStart>,
     pub discards: Vec<Discard>,
@@ -257,6 +261,9 @@ impl DataHistory {
             }
         } else if let Some(found) = find("Replica ~ asks for synchronization") {
             self.asking = Some(found.words[0].into());
+            if self.replicas.len() < MAX_RECORDS {
+                self.replicas.insert(found.words[0].into());
+            }
         } else if find("DB loaded from append only file").is_some() {
             self.dump = None;
             // The count of keys leaves out the commands that follow the snapshot in the file.

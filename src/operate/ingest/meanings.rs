@@ -23,8 +23,8 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "+tilt",
         localized(
-            "A sentinel stalled for 2 s, or its clock jumped. It then does not act for 30 s.",
-            "哨兵卡顿了 2 秒，或者时钟发生了跳变。此后 30 秒内它不会采取任何行动。",
+            "A sentinel stalled for at least 2 s, or its clock jumped. It then does not act for 30 s.",
+            "哨兵卡顿了至少 2 秒，或者时钟发生了跳变。此后 30 秒内它不会采取任何行动。",
         ),
     ),
     (

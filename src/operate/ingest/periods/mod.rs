@@ -22,7 +22,7 @@ use spells::{Spell, SpellEnd};
 use takeovers::Takeovers;
 
 /// The time within which the news of a change reaches all logs.
-const NEWS_TIME: Dur = Dur::secs(2);
+pub(super) const NEWS_TIME: Dur = Dur::secs(2);
 
 /// A shorter time of service does not interrupt an outage.
 const MIN_SERVICE: Dur = Dur::ms(100);
@@ -162,22 +162,39 @@ pub(super) struct PeriodSources<'a> {
 /// Returns all periods in chronological order.
 pub(super) fn find(sources: PeriodSources<'_>) -> Vec<Period> {
     let takeovers = Takeovers::of(sources);
-    let mut groups: Vec<Vec<Spell>> = Vec::new();
-    let mut reached = 0;
-    for spell in spells::find(sources, &takeovers) {
-        let is_continued = spell.from <= reached + MIN_SERVICE.0;
-        reached = reached.max(spell.to);
-        match groups.last_mut() {
-            Some(group) if is_continued => group.push(spell),
-            _ => groups.push(vec![spell]),
-        }
-    }
+    let groups = overlapping(spells::find(sources, &takeovers), sources.servers);
     let mut periods = takeovers.aftermaths();
     periods.extend(groups.iter().filter_map(|spells| join(spells, sources, &takeovers)));
     // Manual failovers and their news take a moment.
     periods.retain(|period| period.lapse < Lapse::Paused || period.at_least() >= Dur::secs(1));
     periods.sort_by_key(|period| period.from);
     periods
+}
+
+/// Groups spells that are sorted by their beginnings. Outside a cluster, each master has outages of
+/// its own.
+fn overlapping(spells: Vec<Spell>, servers: LoggedServers<'_>) -> Vec<Vec<Spell>> {
+    let has_cluster = servers.all().any(|server| server.cluster.is_enabled);
+    let is_in_cluster = |spell: &Spell| {
+        let server = spell.host.and_then(|host| servers.get(host));
+        server.map_or(has_cluster, |server| server.cluster.is_enabled)
+    };
+    let mut done = Vec::new();
+    let mut open: Vec<Vec<Spell>> = Vec::new();
+    for spell in spells {
+        let is_over =
+            |group: &mut Vec<Spell>| group.iter().all(|it| it.to + MIN_SERVICE.0 < spell.from);
+        done.extend(open.extract_if(.., is_over));
+        let is_related = |other: &Spell| {
+            is_in_cluster(other) && is_in_cluster(&spell) || other.may_share_master(&spell)
+        };
+        match open.iter_mut().find(|group| group.iter().any(is_related)) {
+            Some(group) => group.push(spell),
+            None => open.push(vec![spell]),
+        }
+    }
+    done.extend(open);
+    done
 }
 
 /// Returns the period that overlapping spells form. They are sorted by their beginnings.

@@ -23,8 +23,6 @@ pub(super) struct Spell {
     /// The evidence for `from`.
     pub sign: Sign,
     pub end: SpellEnd,
-    /// The last time at which a line shows it, if it is open.
-    seen_until: u64,
     pub first_line: Option<Quote>,
     pub last_line: Option<Quote>,
 }
@@ -51,10 +49,17 @@ impl Spell {
             to: u64::MAX,
             sign: Sign::Command,
             end: SpellEnd::Open,
-            seen_until: from,
             first_line: None,
             last_line: None,
         }
+    }
+
+    /// Returns whether two spells may concern the same master, which logs call by several names.
+    pub fn may_share_master(&self, other: &Spell) -> bool {
+        self.name == other.name
+            || self.host.is_some() != other.host.is_some()
+            || self.sign == Sign::Fault
+            || other.sign == Sign::Fault
     }
 
     /// Ends the spell at `to`, unless it has ended before.
@@ -87,7 +92,7 @@ pub(super) fn find(sources: PeriodSources<'_>, takeovers: &Takeovers<'_>) -> Vec
     let mut spells = finder.spells;
     for spell in &mut spells {
         if spell.end == SpellEnd::Open {
-            spell.to = sources.failing_until.unwrap_or(spell.seen_until);
+            spell.to = sources.failing_until.unwrap_or(0);
         }
         if let Some(until) = takeovers.rival_until(spell.host, spell.from) {
             (spell.from, spell.sign, spell.first_line) = (until, Sign::Command, None);
@@ -173,18 +178,24 @@ impl<'a> SpellFinder<'a> {
             if reign.restart_around(first.clock).is_some() {
                 return;
             }
+        } else if servers.all().any(|server| server.leads(address, silence.first.clock)) {
+            return;
         }
         let is_at_once = elapsed(silence.first.clock, first.clock) <= MAX_RETRY_TIME;
         let name = host.map_or(address.as_str(), |host| servers.name(host));
         let start = if is_at_once { &silence.first } else { first };
         let mut spell = Spell { sign: Sign::Link, ..Spell::new(Lapse::Stopped, host, name, start) };
+        let replaced = self.takeovers.of_master(host, Some(address), spell.from);
         if let Some(answer) = &silence.answer {
             spell.close(SpellEnd::Return, last.clock, Some(answer));
         } else if silence.is_over {
+            // Its new master may have been promoted long before.
+            if replaced.is_none() {
+                return;
+            }
             spell.close(SpellEnd::Takeover, last.clock, Some(last));
         }
-        spell.seen_until = last.clock;
-        if let Some(at) = self.takeovers.of_master(host, Some(address), spell.from) {
+        if let Some(at) = replaced {
             spell.close(SpellEnd::Takeover, at, None);
         }
         self.spells.push(spell);
@@ -224,7 +235,7 @@ impl<'a> SpellFinder<'a> {
         };
         if let Some((fault, Sign::Fault)) = incident.began() {
             let mut spell = Spell::since(Lapse::Silent, host, name, fault);
-            (spell.sign, spell.seen_until) = (Sign::Fault, noticed);
+            spell.sign = Sign::Fault;
             spell.close(end, noticed, None);
             self.spells.push(spell);
         }

@@ -2,7 +2,8 @@
 
 use super::LoggedProcess;
 use crate::operate::ingest::data_history::MAX_RECORDS;
-use crate::operate::ingest::{periods::Lapse, verdict::Quote};
+use crate::operate::ingest::periods::{Lapse, NEWS_TIME};
+use crate::operate::ingest::verdict::Quote;
 use crate::trace::Fact;
 use crate::trace::read::Line;
 
@@ -41,6 +42,12 @@ impl LoggedProcess {
         reign.step_down.as_ref().is_none_or(|line| clock < line.clock).then_some(reign)
     }
 
+    /// Returns whether it was a working master at `clock`, and has had a replica at this address.
+    pub fn leads(&self, replica: &str, clock: u64) -> bool {
+        let is_working = self.reign_at(clock).is_some() && self.last.clock + NEWS_TIME.0 >= clock;
+        is_working && self.data.replicas.contains(replica)
+    }
+
     /// Returns why it would take no writes as a master.
     fn lapse(&self) -> Option<Lapse> {
         let run = &self.run;
@@ -60,8 +67,8 @@ impl LoggedProcess {
     /// Records the state after a line. `previous` is the time of the line before it.
     pub(super) fn follow_reign(&mut self, line: &Line<'_>, fact: Option<&Fact>, previous: u64) {
         let lapse = self.lapse();
-        let is_master =
-            !self.run.is_replica && !(self.cluster.is_enabled && self.cluster.has_no_slots);
+        let has_no_slots = self.cluster.is_enabled && self.cluster.has_no_slots;
+        let is_master = !self.run.is_replica && !has_no_slots;
         let is_reigning = self.reigns.last().is_some_and(|reign| reign.step_down.is_none());
         // A log that begins after the start of its process is taken to begin in good health.
         let has_served = lapse.is_none() || self.run.started.is_none();
@@ -80,7 +87,7 @@ impl LoggedProcess {
         match (reign.downtimes.last_mut().filter(|it| it.end.is_none()), lapse) {
             (Some(open), None) if is_master => open.end = Some(quote()),
             (Some(open), Some(lapse)) => open.lapse = open.lapse.min(lapse),
-            (None, Some(lapse)) if !is_full => {
+            (None, Some(lapse)) if !is_full && (is_master || lapse == Lapse::Stopped) => {
                 // A master takes no writes while it waits to shut down.
                 let request = self.run.shutdown.clone().filter(|_| lapse == Lapse::Stopped);
                 let is_shutdown = request.is_some();
