@@ -39,7 +39,8 @@ pub fn ways_to_break_ties(w: &World, lost: &[HostId]) -> Vec<Vec<HostId>> {
     ways
 }
 
-/// Returns the surviving replicas of a master that are in sync and have the best priority.
+/// Returns the surviving replicas of a master that are in sync, in reach, and have the best
+/// priority.
 fn favourites(w: &World, master: HostId, lost: &[HostId]) -> Vec<HostId> {
     let Some(master) = w.server(master).filter(|server| server.is_master()) else {
         return Vec::new();
@@ -49,7 +50,10 @@ fn favourites(w: &World, master: HostId, lost: &[HostId]) -> Vec<HostId> {
         let is_in_sync =
             server.repl.state == LinkState::Connected && server.repl.replid == master.repl.replid;
         let priority = if w.is_cluster() { 1 } else { server.conf.replica_priority };
-        if is_in_sync && priority != 0 && !server.conf.cluster_replica_no_failover {
+        // Its link looks fine until it times out.
+        let is_absent =
+            !w.hosts[node].is_active() || w.node_hosts().any(|other| w.is_cut_between(node, other));
+        if is_in_sync && !is_absent && priority != 0 && !server.conf.cluster_replica_no_failover {
             by_priority.entry(priority).or_default().push(node);
         }
     }
