@@ -93,7 +93,7 @@ wins() { # print the epoch of each election that was won
              /election won/ { print epoch }' "$dir/$p/log"
     done
 }
-# The script looks for a violation of this rule: A replica that a sentinel selects for promotion has been in sync with a master since its start. The clients must also be unable to write for at least 10023 ms.
+# The script looks for a violation of this rule: A replica that a sentinel selects for promotion has been in sync with a master since its start, or has loaded its append-only file. The clients must also be unable to write for at least 10023 ms.
 violations() {
     logs | awk '
         /Ready to accept/ { synced[$1] = 0 }

@@ -262,12 +262,15 @@ fn lost_writes_can_be_the_price_of_recovering() {
 
 #[test]
 fn requests_that_hang_are_no_better_than_those_that_fail() {
-    let sent = [(Metric::Outages, 1.0), (Metric::WritesSent, 1000.0)];
+    // No write hangs in a trial that has recovered.
+    let sent = [(Metric::Outages, 1.0), (Metric::Recovered, 0.0), (Metric::WritesSent, 1000.0)];
     let failing =
         [(Metric::WritesAcked, 990.0), (Metric::WritesRefused, 10.0), (Metric::FailedShare, 0.01)];
     let hanging = [(Metric::WritesAcked, 960.0), (Metric::FailedShare, 0.0)];
     let scorecard = steady([&[&sent[..], &failing].concat(), &[&sent[..], &hanging].concat()]);
-    assert_eq!(lead(&scorecard), Some((Metric::FailedShare, 1)));
+    let [row] = scorecard.rows_of(&Metric::FailedRequests)[..] else { panic!("one row") };
+    assert_eq!(Vec::from_iter(row.sides.iter().map(Side::mean)), [10.0, 40.0]);
+    assert!(row.excess(0, 1).is_none());
 }
 
 #[test]
