@@ -17,7 +17,8 @@ const REMARKS_PER_END: usize = 3;
 
 /// Says what the logs show about the replacement of a master.
 fn takeover_sentence(incident: &Incident) -> String {
-    let (old, milestones) = (&incident.recap.master, &incident.recap.milestones);
+    let old = &incident.recap.master;
+    let milestones = &incident.recap.milestones;
     let Some(new) = &incident.recap.successor else {
         return if incident.is_undecided {
             tr!(

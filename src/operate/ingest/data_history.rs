@@ -236,7 +236,8 @@ impl DataHistory {
 
     fn record_discard(&mut self, bytes: Option<u64>, line: Quote) {
         if self.discards.len() < MAX_RECORDS {
-            let (replica, dump) = (self.asking.take(), self.dump.clone());
+            let replica = self.asking.take();
+            let dump = self.dump.clone();
             self.discards.push(Discard { replica, bytes, line, dump });
         }
     }

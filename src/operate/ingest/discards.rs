@@ -96,7 +96,8 @@ fn old_dump(name: &str, replicas: &str, dump: &LoadedDump) -> LogProblem {
 
 /// `sync` is a line about the full sync that has followed.
 fn two_masters(split: &Period, sync: &Quote, servers: LoggedServers<'_>) -> LogProblem {
-    let (old, new) = (&split.masters[0], &split.masters[1]);
+    let old = &split.masters[0];
+    let new = &split.masters[1];
     let time = split.at_least().readable();
     let line = split.last_line.as_ref().unwrap_or(sync);
     let loser = servers.name(line.host);

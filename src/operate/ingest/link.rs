@@ -110,7 +110,8 @@ impl MasterContact {
     }
 
     fn process_text(&mut self, line: &Quote, master: &Upstream) {
-        let (text, now) = (line.text.as_str(), line.clock);
+        let text = line.text.as_str();
+        let now = line.clock;
         if let Some(code) = rejection_code(text) {
             self.record_answer(line, master);
             self.rejection.get_or_insert(Rejection { code, first: now, last: now }).last = now;

@@ -127,7 +127,10 @@ impl Period {
 
     /// Says what its first line means, if that is a request to shut down.
     pub fn meaning(&self) -> Option<String> {
-        meaning(&self.first_line.as_ref().filter(|_| self.sign == Sign::Exit)?.text)
+        if self.sign != Sign::Exit {
+            return None;
+        }
+        meaning(&self.first_line.as_ref()?.text)
     }
 
     fn incident(&self) -> Incident {

@@ -65,7 +65,9 @@ impl Spell {
     /// Ends the spell at `to`, unless it has ended before.
     pub fn close(&mut self, end: SpellEnd, to: u64, line: Option<&Quote>) {
         if to < self.to {
-            (self.end, self.to, self.last_line) = (end, to, line.cloned());
+            self.end = end;
+            self.to = to;
+            self.last_line = line.cloned();
         }
     }
 }
@@ -95,7 +97,9 @@ pub(super) fn find(sources: PeriodSources<'_>, takeovers: &Takeovers<'_>) -> Vec
             spell.to = sources.failing_until.unwrap_or(0);
         }
         if let Some(until) = takeovers.rival_until(spell.host, spell.from) {
-            (spell.from, spell.sign, spell.first_line) = (until, Sign::Command, None);
+            spell.from = until;
+            spell.sign = Sign::Command;
+            spell.first_line = None;
         }
     }
     // A start can take less time than logs resolve.

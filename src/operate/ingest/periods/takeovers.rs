@@ -105,7 +105,10 @@ impl<'a> Takeovers<'a> {
                 servers.all().find(|server| server.reign_at(*promoted).is_some())?
             }
         };
-        let reign = old.reign_at(clock).filter(|_| !old.cluster.is_enabled)?;
+        if old.cluster.is_enabled {
+            return None;
+        }
+        let reign = old.reign_at(clock)?;
         let until = reign.step_down.as_ref().unwrap_or(&old.last).clock;
         (clock < until && reign.restart_around(clock).is_none()).then_some(until)
     }

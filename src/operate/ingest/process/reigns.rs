@@ -89,7 +89,8 @@ impl LoggedProcess {
             (Some(open), Some(lapse)) => open.lapse = open.lapse.min(lapse),
             (None, Some(lapse)) if !is_full && (is_master || lapse == Lapse::Stopped) => {
                 // A master takes no writes while it waits to shut down.
-                let request = self.run.shutdown.clone().filter(|_| lapse == Lapse::Stopped);
+                let request =
+                    if lapse == Lapse::Stopped { self.run.shutdown.clone() } else { None };
                 let is_shutdown = request.is_some();
                 let is_crash = self.run.is_restart && self.run.started == Some(line.clock);
                 let first = request.unwrap_or_else(quote);
