@@ -1,13 +1,14 @@
-// Writes with copies of a library: `node gaps.js LIBRARY PORTS COPIES`. Started by `gaps.py` with the port of a
-// cluster node, and by `sentinel_gaps.py` with the ports of the sentinels, separated by commas.
+// Writes with copies of a library: `node gaps.js LIBRARY PORTS COPIES [--standalone]`. Started by `gaps.py` with the
+// port of a cluster node, by `sentinel_gaps.py` with the ports of the sentinels, separated by commas, and by
+// `one_address.py` with the port of its forwarder and `--standalone`.
 // Prints "ready" when all have written. After a line of input, prints the longest gap of each in seconds.
 "use strict";
 const { once } = require("node:events");
 const { setTimeout } = require("node:timers/promises");
 const { Cluster, Redis } = require("ioredis");
-const { createCluster, createSentinel } = require("redis");
+const { createClient, createCluster, createSentinel } = require("redis");
 
-const [library, ports, copies] = process.argv.slice(2);
+const [library, ports, copies, mode] = process.argv.slice(2);
 const addresses = ports.split(",").map((port) => ({ host: "127.0.0.1", port: Number(port) }));
 const [address] = addresses;
 const name = "mymaster";
@@ -21,7 +22,15 @@ const underSentinels = {
     "ioredis-6-timeout": () => new Redis({ name, sentinels: addresses, socketTimeout: 2000 }).on("error", ignore),
     "node-redis-6": () => createSentinel({ name, sentinelRootNodes: addresses }).on("error", ignore).connect(),
 };
-const connect = (addresses.length > 1 ? underSentinels : inCluster)[library];
+const RECONNECT_AND_RESEND = 2;
+const reconnectOnError = (error) => error.message.startsWith("READONLY") && RECONNECT_AND_RESEND;
+const standalone = {
+    "ioredis-6": () => new Redis(address).on("error", ignore),
+    "ioredis-6-reconnect": () => new Redis({ ...address, reconnectOnError }).on("error", ignore),
+    "node-redis-6": () => createClient({ socket: address }).on("error", ignore).connect(),
+};
+const discovering = addresses.length > 1 ? underSentinels : inCluster;
+const connect = (mode === "--standalone" ? standalone : discovering)[library];
 
 async function write(client, times) {
     for (;;) {

@@ -123,14 +123,20 @@ def measure(program, fault, folder):
     return real, simulated
 
 
-def median_gap(gaps):
+def median_gap(gaps, watched_s=WATCHED_S):
     """Returns None if the clients hang."""
     gap = statistics.median(gaps)
-    return None if gap > WATCHED_S - TOLERANCE_S else gap
+    return None if gap > watched_s - TOLERANCE_S else gap
 
 
 def describe(gap):
     return "hangs" if gap is None else f"{gap:.2f} s"
+
+
+def differ(seen, predicted):
+    if seen is None or predicted is None:
+        return seen != predicted
+    return abs(seen - predicted) > TOLERANCE_S
 
 
 def main(program):
@@ -141,10 +147,7 @@ def main(program):
         for name in LIBRARIES:
             seen, predicted = median_gap(real[name]), median_gap(simulated[name])
             print(f"{name}, {fault}: real {describe(seen)}, preset {describe(predicted)}")
-            if seen is None or predicted is None:
-                differences += seen != predicted
-            else:
-                differences += abs(seen - predicted) > TOLERANCE_S
+            differences += differ(seen, predicted)
     assert differences == 0, "a library does not behave like its preset"
 
 

@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 
 import redis
-from gaps import TOLERANCE_S, describe, write_with_redis_py
+from gaps import TOLERANCE_S, describe, differ, write_with_redis_py
 
 # The keys of each client in a scenario. gaps.js has the same names.
 CLIENTS = {
@@ -70,19 +70,11 @@ def prepare_network():
     Path("/proc/sys/net/ipv4/conf/void/route_localnet").write_text("1")
 
 
-class Deployment:
-    """A master at an address of its own, two replicas, three sentinels, and the clients."""
+class Processes:
+    """Starts processes, and kills them when `stack` is closed."""
 
-    def __init__(self, number, folder, stack):
+    def __init__(self, folder, stack):
         self.folder, self.stack = folder, stack
-        self.address = f"127.0.1.{number + 1}"
-        port = FIRST_PORT + 10 * number
-        self.master = self.start_server(port, f"bind {self.address}\nrepl-diskless-sync-delay 0")
-        for replica in [port + 1, port + 2]:
-            self.start_server(replica, f"bind 127.0.0.1\nreplicaof {self.address} {port}")
-        self.master_port = port
-        self.sentinels = [port + 3, port + 4, port + 5]
-        self.writers = {}
 
     def start(self, words, **options):
         process = self.stack.enter_context(subprocess.Popen(words, text=True, **options))
@@ -94,6 +86,21 @@ class Deployment:
         folder.mkdir()
         (folder / "conf").write_text(f"port {port}\ndir {folder}\nlogfile log\n{lines}\n")
         return self.start([SERVER, folder / "conf", *options])
+
+
+class Deployment(Processes):
+    """A master at an address of its own, two replicas, three sentinels, and the clients."""
+
+    def __init__(self, number, folder, stack):
+        super().__init__(folder, stack)
+        self.address = f"127.0.1.{number + 1}"
+        port = FIRST_PORT + 10 * number
+        self.master = self.start_server(port, f"bind {self.address}\nrepl-diskless-sync-delay 0")
+        for replica in [port + 1, port + 2]:
+            self.start_server(replica, f"bind 127.0.0.1\nreplicaof {self.address} {port}")
+        self.master_port = port
+        self.sentinels = [port + 3, port + 4, port + 5]
+        self.writers = {}
 
     def start_sentinels(self):
         master = redis.Redis(self.address, self.master_port)
@@ -131,12 +138,12 @@ class Deployment:
         return gap
 
 
-def wait_until(condition):
+def wait_until(condition, pause_s=0.1):
     for _ in range(300):
         with contextlib.suppress(redis.ConnectionError):
             if condition():
                 return
-        time.sleep(0.1)
+        time.sleep(pause_s)
     raise AssertionError("the deployment did not form")
 
 
@@ -157,11 +164,16 @@ def measure(fault, folder):
         return {name: [each.longest_gap(name) for each in deployments] for name in CLIENTS}
 
 
-def simulate(program, fault, folder):
-    """Returns the gaps of each preset, one for each seed."""
+def server_version():
+    """Returns the real server's version as a scenario names it."""
     said = subprocess.check_output([SERVER, "--version"], text=True)
     server = "valkey" if "Valkey" in said else "redis"
-    version = f"{server}-{re.findall(r'v=([0-9.]+)', said)[0]}"
+    return f"{server}-{re.findall(r'v=([0-9.]+)', said)[0]}"
+
+
+def simulate(program, fault, folder):
+    """Returns the gaps of each preset, one for each seed."""
+    version = server_version()
     clients = "".join(CLIENT.format(name=name, keys=keys) for name, keys in CLIENTS.items())
     runs = []
     for seed in range(SEEDS):
@@ -195,19 +207,16 @@ def main(program):
             print(f"{name}, {fault}: real {summary(real[name])}, preset {summary(simulated[name])}")
             if (name, fault) in KNOWN_DIFFERENCES:
                 continue
-            seen, predicted = mean_gap(real[name]), mean_gap(simulated[name])
-            if seen is None or predicted is None:
-                differences += seen != predicted
-            else:
-                differences += abs(seen - predicted) > TOLERANCE_S
+            differences += differ(mean_gap(real[name]), mean_gap(simulated[name]))
     assert differences == 0, "a library does not behave like its preset"
 
 
-if sys.argv[1] == "--write":
-    sentinels = [("127.0.0.1", int(port)) for port in sys.argv[2].split(",")]
-    write_with_redis_py([redis.Sentinel(sentinels).master_for("mymaster")])
-elif sys.argv[1] == "--in-namespace":
-    main(sys.argv[2])
-else:
-    unshare = ["unshare", "--map-root-user", "--net"]
-    os.execvp("unshare", [*unshare, sys.executable, __file__, "--in-namespace", sys.argv[1]])
+if __name__ == "__main__":
+    if sys.argv[1] == "--write":
+        sentinels = [("127.0.0.1", int(port)) for port in sys.argv[2].split(",")]
+        write_with_redis_py([redis.Sentinel(sentinels).master_for("mymaster")])
+    elif sys.argv[1] == "--in-namespace":
+        main(sys.argv[2])
+    else:
+        unshare = ["unshare", "--map-root-user", "--net"]
+        os.execvp("unshare", [*unshare, sys.executable, __file__, "--in-namespace", sys.argv[1]])
