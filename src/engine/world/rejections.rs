@@ -47,7 +47,7 @@ impl World {
     pub(super) fn exits_for_configuration(&mut self, host: HostId) -> bool {
         let h = &self.hosts[host];
         let Some(writer) = h.conf_writer else { return false };
-        if Rules::of(writer).texts.conf_dialect <= h.rules.texts.conf_dialect {
+        if Rules::of(writer).texts.written_dialect <= h.rules.texts.conf_dialect {
             return false;
         }
         self.record_rejection(host, Unreadable::Configuration(writer));

@@ -56,6 +56,16 @@ texts! {
         "Whether a replica executes a transaction with SPUBLISH, instead of redirecting it.";
     cli_migrates_atomically: bool = false, { "redis-8.10": true },
         "Whether `reshard` and `rebalance` of redis-cli migrate slots atomically, provided that all nodes have Redis 8.4 or later. A simulated redis-cli has the version of the first node.";
+    cli_ignores_blocked_source: bool = false, { "valkey-8.0": true },
+        "Whether `reshard` and `rebalance` of redis-cli ignore UNBLOCKED and NOREPLICAS from a source whose slot has moved.";
+    cli_ignores_failed_move: bool = false, { "valkey-9.1": true },
+        "Whether `reshard` and `rebalance` of redis-cli exit with 0 after a failed move. `rebalance` then goes on with its next transfer.";
+    cli_creates_small_clusters: bool = false, { "valkey-8.1": true },
+        "Whether `create` of redis-cli accepts one or two masters, after a question.";
+    cli_deletes_unreachable: bool = false, { "valkey-8.1.8": true, "valkey-9.1": true },
+        "Whether `del-node` of redis-cli removes a node without slots that it cannot reach.";
+    hides_foreign_slots: bool = false, { "redis-8.4": true },
+        "Whether CLUSTER COUNTKEYSINSLOT and GETKEYSINSLOT ignore the keys of a slot that the shard neither owns nor imports.";
     // ---- files
     sends_older_format: bool = false, { "valkey-9.1": true },
         "Whether a master sends an older replica a dump that it can read. Redis gets the format of Redis 7.2.";
@@ -66,7 +76,9 @@ texts! {
     has_aof_folder: bool = false, { "redis-7.0": true },
         "Whether the append-only file is a folder, whose first part is a dump from the start.";
     conf_dialect: u8 = 0, { "redis-7.0": 1, "valkey-9.1": 2 },
-        "CONFIG REWRITE and sentinels write a line with which earlier releases do not start: `latency-tracking-info-percentiles` in Redis 7.0, and `user ... alldbs` in Valkey 9.1.";
+        "The lines of a configuration file that a release reads: `latency-tracking-info-percentiles` since Redis 7.0, and `user ... alldbs` since Valkey 9.1.";
+    written_dialect: u8 = 0, { "redis-7.0": 1, "valkey-9.1": 2, "valkey-9.1.1": 1, "valkey-9.2": 1 },
+        "The same for the lines that CONFIG REWRITE and sentinels always write. Only Valkey 9.1.0 writes `alldbs`.";
     // ---- INFO, HELLO and CLIENT
     mode_field: &'static str = "redis_mode", { "valkey-8.0": "server_mode" },
         "The name of the INFO field for the server mode.";

@@ -241,8 +241,15 @@ impl Server {
     // ---- keys that are being imported -----------------------------------------------------------
 
     /// Returns whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it
-    /// is being imported (Redis only).
+    /// is being imported atomically, or belongs to another shard (Redis only).
     pub(super) fn hides_slot(&self, cx: &Cx<'_>, slot: u16) -> bool {
+        if let Some(bus) = &self.bus
+            && cx.rules.texts.hides_foreign_slots
+            && !bus.importing_from.contains_key(&slot)
+            && !cx.names.slots(bus.row(bus.my_master_or_me()).slots).contains(slot)
+        {
+            return true;
+        }
         !cx.release().valkey && self.db.importing_slots().contains(slot)
     }
 

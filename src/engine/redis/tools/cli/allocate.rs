@@ -37,7 +37,19 @@ pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
     let n = tool.cluster_nodes.len();
     let replicas = tool.options.replicas as usize;
     let masters = n / (replicas + 1);
-    if masters < 3 {
+    if (1..3).contains(&masters) && cx.rules.texts.cli_creates_small_clusters {
+        say!(
+            tool,
+            cx,
+            "Requested to create a cluster with {masters} primaries and {replicas} replicas per \
+             primary."
+        );
+        let question = "Valkey cluster requires at least 3 primary nodes for automatic failover. \
+                        Are you sure?";
+        if !tool.options.yes && !tool.confirm(cx, question) {
+            return false;
+        }
+    } else if masters < 3 {
         tool.println(cx, "*** ERROR: Invalid configuration for cluster creation.");
         tool.println(cx, "*** Redis Cluster requires at least 3 master nodes.");
         say!(tool, cx, "*** This is not possible with {n} nodes and {replicas} replicas per node.");

@@ -123,7 +123,8 @@ impl CommandLine {
     /// getClusterHostFromCmdArgs @7.0.15
     ///
     /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts
-    /// for them. Passwords, TLS, hostnames and `import` are not modelled.
+    /// for them. Passwords, TLS, hostnames and `import` are not modelled. Every version accepts
+    /// valkey-cli's spellings of options.
     pub fn parse(words: &[String]) -> Result<CommandLine, Error> {
         if !has_subcommand(words) {
             let operation = Operation::Command(Invocation::parse(words)?);
@@ -142,7 +143,9 @@ impl CommandLine {
                     args.extend(std::iter::from_fn(|| rest.next_if(is_argument)).cloned());
                 }
                 "--cluster-replicas" => options.replicas = parse_number(word, &value()?)?,
-                "--cluster-master-id" => options.master_id = Some(value()?),
+                "--cluster-master-id" | "--cluster-primary-id" => {
+                    options.master_id = Some(value()?)
+                }
                 "--cluster-from" => options.from = Some(value()?),
                 "--cluster-to" => options.to = Some(value()?),
                 "--cluster-slots" => options.slots = parse_number(word, &value()?)?,
@@ -159,13 +162,18 @@ impl CommandLine {
                 "--cluster-yes" => options.yes = true,
                 "--cluster-simulate" => options.simulate = true,
                 "--cluster-replace" => options.replace = true,
-                "--cluster-slave" => options.slave = true,
-                "--cluster-use-empty-masters" => options.use_empty_masters = true,
+                "--cluster-slave" | "--cluster-replica" => options.slave = true,
+                "--cluster-use-empty-masters" | "--cluster-use-empty-primaries" => {
+                    options.use_empty_masters = true
+                }
                 "--cluster-search-multiple-owners" => options.search_multiple_owners = true,
-                "--cluster-fix-with-unreachable-masters" => {
+                "--cluster-fix-with-unreachable-masters"
+                | "--cluster-fix-with-unreachable-primaries" => {
                     options.fix_with_unreachable_masters = true
                 }
-                "--cluster-only-masters" => options.only_masters = true,
+                "--cluster-only-masters" | "--cluster-only-primaries" => {
+                    options.only_masters = true
+                }
                 "--cluster-only-replicas" => options.only_replicas = true,
                 ATOMIC => options.atomic = true,
                 "-c" => {}
@@ -227,7 +235,7 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, Error> {
     }
     let arity_is_right = match name {
         "add-node" | "del-node" | "set-timeout" | "backup" => args.len() == 2,
-        "create" | "call" => args.len() >= 2,
+        "call" => args.len() >= 2,
         _ => !args.is_empty(),
     };
     if !arity_is_right {

@@ -34,6 +34,8 @@ pub(super) struct Load {
     stage: LoadStage,
     /// The other nodes that the seed knows.
     friends: Vec<usize>,
+    /// Whether nodes that have failed stay in the cluster's list.
+    keeps_unreachable: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +51,12 @@ enum LoadStage {
 
 impl Load {
     pub fn from(seed: usize) -> Load {
-        Load { seed, stage: LoadStage::Connect, friends: Vec::new() }
+        Load { seed, stage: LoadStage::Connect, friends: Vec::new(), keeps_unreachable: false }
+    }
+
+    /// valkey: valkey-cli.c clusterManagerCommandDeleteNode @9.1
+    pub fn keeping_unreachable(self, keeps_unreachable: bool) -> Load {
+        Load { keeps_unreachable, ..self }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -114,6 +121,10 @@ impl Load {
         } else if let Some(addr) = Node::address_in(line) {
             let friend = tool.add_node(addr);
             tool.nodes[friend].update_from(line);
+            if self.keeps_unreachable {
+                let counts = line.slots.iter().map(|&(first, last)| last - first + 1);
+                tool.nodes[friend].slots_count = counts.sum();
+            }
             self.friends.push(friend);
         } else if !line.flags.has(NodeFlags::SLAVE) {
             tool.unreachable_masters += 1;
@@ -132,7 +143,11 @@ impl Load {
     fn skip_friend(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let friend = self.friends[i];
         tool.unreachable_masters += u32::from(!tool.nodes[friend].slave);
-        tool.disconnect(cx, friend);
+        if self.keeps_unreachable {
+            tool.cluster_nodes.push(friend);
+        } else {
+            tool.disconnect(cx, friend);
+        }
         self.connect_to_friend(tool, cx, i + 1)
     }
 }

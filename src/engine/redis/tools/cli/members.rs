@@ -224,19 +224,42 @@ impl DelNode {
                 None => Flow::Fail,
             },
             DelStage::Reset => match tool.check_reply(cx, self.node, event) {
-                Some(_) => Flow::Done,
+                Some(_) => self.finish(tool, cx),
                 None => Flow::Fail,
             },
         }
     }
 
+    fn finish(&self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        if cx.rules.texts.cli_deletes_unreachable {
+            say!(tool, cx, "[OK] Node {} removed from the cluster.", self.id);
+        }
+        Flow::Done
+    }
+
+    fn reset(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        if cx.rules.texts.cli_deletes_unreachable && tool.nodes[self.node].conn.is_none() {
+            let addr = tool.addr(self.node);
+            say!(
+                tool,
+                cx,
+                ">>> WARNING: Could not connect to node {addr}, unable to send CLUSTER RESET."
+            );
+            return self.finish(tool, cx);
+        }
+        tool.println(cx, ">>> Sending CLUSTER RESET SOFT to the deleted node.");
+        self.stage = DelStage::Reset;
+        Flow::ask(self.node, "CLUSTER RESET SOFT")
+    }
+
     fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let Some(&node) = tool.cluster_nodes.get(i) else {
-            tool.println(cx, ">>> Sending CLUSTER RESET SOFT to the deleted node.");
-            self.stage = DelStage::Reset;
-            return Flow::ask(self.node, "CLUSTER RESET SOFT");
-        };
+        let Some(&node) = tool.cluster_nodes.get(i) else { return self.reset(tool, cx) };
         if node == self.node {
+            return self.next(tool, cx, i + 1);
+        }
+        if cx.rules.texts.cli_deletes_unreachable && tool.nodes[node].conn.is_none() {
+            let advice = "It may need manual reconfiguration when it comes back online.";
+            say!(tool, cx, ">>> Skipping unreachable node {}. {advice}", tool.addr(node));
             return self.next(tool, cx, i + 1);
         }
         let is_its_replica =

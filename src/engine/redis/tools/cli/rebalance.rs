@@ -4,7 +4,7 @@ use super::check::Check;
 use super::move_slot::{MoveOptions, MoveSlot};
 use super::move_slots::AtomicMigration;
 use super::node::Node;
-use super::reshard::reshard_table;
+use super::reshard::{print_ignored_failure, reshard_table};
 use super::single::SoftFloat;
 use super::step::{Event, Flow};
 use super::tool::Tool;
@@ -37,8 +37,15 @@ enum RebalanceStage {
 impl Rebalance {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Failed) {
-            if let Some(error) = tool.error.take()
-                && matches!(self.stage, RebalanceStage::Moved(_))
+            let error = tool.error.take();
+            let is_moving = matches!(self.stage, RebalanceStage::Moved(_));
+            if is_moving && cx.rules.texts.cli_ignores_failed_move {
+                print_ignored_failure(tool, cx, error);
+                self.record_transfer(tool, self.table.len() as i32);
+                return self.start_transfer(tool, cx);
+            }
+            if let Some(error) = error
+                && is_moving
             {
                 say!(tool, cx, "*** clusterManagerMoveSlot: {error}");
             }
@@ -188,6 +195,10 @@ impl Rebalance {
             }
             None => {
                 tool.print(cx, "\n");
+                if tool.options.atomic {
+                    let moved = self.table.iter().copied().collect();
+                    tool.nodes[from].slots.remove_all(&moved);
+                }
                 self.record_transfer(tool, self.table.len() as i32);
                 self.start_transfer(tool, cx)
             }

@@ -27,7 +27,12 @@ pub(super) struct PlannedMove {
 impl Reshard {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Failed) {
-            if let Some(error) = tool.error.take()
+            let error = tool.error.take();
+            if self.moved.is_some() && cx.rules.texts.cli_ignores_failed_move {
+                print_ignored_failure(tool, cx, error);
+                return Flow::Done;
+            }
+            if let Some(error) = error
                 && self.moved.is_some()
             {
                 say!(tool, cx, "clusterManagerMoveSlot failed: {error}");
@@ -95,6 +100,12 @@ impl Reshard {
             say!(tool, cx, "    Moving slot {slot} from {}", tool.nodes[source].id);
         }
     }
+}
+
+/// valkey: valkey-cli.c clusterApplyReshardTable @9.1
+pub(super) fn print_ignored_failure(tool: &mut Tool, cx: &mut Cx<'_>, error: Option<String>) {
+    let what = if tool.options.atomic { "Atomic slot migration" } else { "clusterManagerMoveSlot" };
+    say!(tool, cx, "{what} failed: {}", error.as_deref().unwrap_or("(null)"));
 }
 
 /// Returns the masters that `--cluster-from` names, or `None` if one of them is unknown.

@@ -6,6 +6,9 @@ use crate::redis::Cx;
 use crate::resp::Value;
 
 const NOT_A_MASTER: &str = "ERR Please use SETSLOT only with masters.";
+/// How else a master of Valkey refuses SETSLOT as it becomes a replica, or loses its replicas.
+const BLOCKED_SOURCE: [&str; 3] =
+    ["ERR Please use SETSLOT only with primaries.", "UNBLOCKED", "NOREPLICAS"];
 
 /// Sends `CLUSTER SETSLOT slot state id` to one node.
 ///
@@ -82,7 +85,10 @@ impl SetSlot {
         } else if let Some(error) = error {
             tool.print_error(cx, self.node, error);
         }
-        let is_replica = error.is_some_and(|error| error.starts_with(NOT_A_MASTER));
+        let says = |prefix: &str| error.is_some_and(|error| error.starts_with(prefix));
+        let is_blocked = BLOCKED_SOURCE.into_iter().any(says);
+        let is_replica =
+            says(NOT_A_MASTER) || is_blocked && cx.rules.texts.cli_ignores_blocked_source;
         match self.on_error {
             OnError::Continue => Flow::Done,
             OnError::FailUnlessReplica if is_replica => {

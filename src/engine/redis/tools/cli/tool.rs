@@ -86,7 +86,9 @@ impl Tool {
             }
             Operation::DelNode { at, id } => {
                 say!(self, cx, ">>> Removing node {id} from cluster {at}");
-                vec![self.load_step(at), members::DelNode::new(id).into()]
+                let load = load::Load::from(self.add_node(at))
+                    .keeping_unreachable(cx.rules.texts.cli_deletes_unreachable);
+                vec![load.into(), members::DelNode::new(id).into()]
             }
             Operation::Backup { at, dir } => {
                 vec![
@@ -133,11 +135,12 @@ impl Tool {
         self.cluster_nodes.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
     }
 
-    /// Returns the master with the fewest replicas (the first, on a tie).
+    /// Returns the reachable master with the fewest replicas (the first, on a tie).
     ///
     /// redis: redis-cli.c clusterManagerNodeWithLeastReplicas @7.0.15
     pub fn master_with_fewest_replicas(&self) -> Option<usize> {
-        self.masters().into_iter().min_by_key(|&n| self.nodes[n].replicas)
+        let reachable = self.masters().into_iter().filter(|&n| self.nodes[n].conn.is_some());
+        reachable.min_by_key(|&n| self.nodes[n].replicas)
     }
 
     pub fn addr(&self, node: usize) -> Addr {
