@@ -328,7 +328,11 @@ fn short_reply(reply: &str) -> Option<&str> {
 
 /// Replaces node ids with names, and cuts a command that is too long.
 fn shorten_command(w: &World, command: &str) -> String {
-    let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
+    // A weight is written as `id=2`.
+    let named = |word: &str| {
+        let (id, weight) = word.split_at(word.find('=').unwrap_or(word.len()));
+        w.names.called_by(id).map_or_else(|| word.into(), |name| name + weight)
+    };
     let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
     match command.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("{}...", &command[..end]),

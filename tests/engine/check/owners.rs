@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use slotscope::base::Dur;
 use slotscope::check::{Cause, Ledger};
 use slotscope::redis::rules::Version;
 use slotscope::trace::Level;
@@ -90,9 +91,11 @@ fn writes_to_a_healthy_replaced_master_are_dropped_only_when_it_is_demoted() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn a_run_that_ends_in_the_middle_of_a_reshard_loses_nothing() {
-    // Valkey needs longer for these slots than the scenario lasts.
     let mut scenario = slotscope::scenario::load("operations/grow".as_ref()).expect("a scenario");
     Arc::make_mut(&mut scenario.plan).set_version(Version::VALKEY_91);
+    // The slots begin to move at 18 s.
+    scenario.script.expectations.clear();
+    scenario.script.end = Dur::ms(18_300);
     for seed in 1..=8 {
         assert_eq!(all(&scenario.run(seed, Level::Headline)).lost, 0, "seed {seed}");
     }
