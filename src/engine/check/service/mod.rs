@@ -12,11 +12,13 @@ mod faults;
 mod ideal;
 mod outage;
 
+use std::collections::BTreeMap;
+
 use super::ledger::owners::{Owners, Process};
 use super::violation::Violation;
 use crate::base::{Dur, SimTime};
 use crate::service::{Account, Watch};
-use crate::trace::{Event, Fact, FactId};
+use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::World;
 use commands::AcceptedCommands;
 use faults::Faults;
@@ -51,6 +53,9 @@ pub(super) struct ServiceCheck {
     down_since: Option<SimTime>,
     overdue: Option<Overdue>,
     out_of_sync: Dur,
+    /// When each replica ends its latest load. A server that loads a dump in one turn of its event
+    /// loop says from the start of that turn that it is in sync.
+    loaded_at: BTreeMap<HostId, SimTime>,
 }
 
 /// The first outage that was too long.
@@ -69,6 +74,9 @@ impl ServiceCheck {
         if matches!(e.fact, Fact::MasterModeEnabled { .. }) {
             self.owners.note_promotion(w, e.host);
         }
+        if matches!(e.fact, Fact::SyncDone) {
+            self.loaded_at.insert(e.host, w.hosts[e.host].busy_until);
+        }
         self.faults.watch(e);
         self.ideal.watch(w, e);
         self.commands.watch(w, id, e, &self.owners);
@@ -82,7 +90,7 @@ impl ServiceCheck {
             self.masters = self.owners.processes();
             self.add_masters_never_seen(w);
         }
-        self.out_of_sync += SAMPLE_PERIOD * replicas_out_of_sync(w);
+        self.out_of_sync += SAMPLE_PERIOD * self.replicas_out_of_sync(w, now);
         self.faults.sample(w, now, &self.masters);
         self.ideal.sample(w, now, &self.faults, &self.masters);
         let outage = OutageKind::find(w, now, self.service.look(w, now), &self.masters);
@@ -141,7 +149,7 @@ impl ServiceCheck {
     pub fn is_at_rest(&mut self, w: &World) -> bool {
         self.down_since.is_none()
             && !self.service.look(w, w.now()).has_two_masters()
-            && replicas_out_of_sync(w) == 0
+            && self.replicas_out_of_sync(w, w.now()) == 0
             && self.commands.are_all_decided()
     }
 
@@ -155,8 +163,14 @@ impl ServiceCheck {
     pub fn failed_command(&self) -> Option<(SimTime, Violation)> {
         self.commands.failed.clone()
     }
-}
 
-fn replicas_out_of_sync(w: &World) -> u64 {
-    w.servers().filter(|(_, s)| s.repl.is_replica() && !s.repl.is_connected()).count() as u64
+    fn replicas_out_of_sync(&self, w: &World, now: SimTime) -> u64 {
+        let mut count = 0;
+        for (host, server) in w.servers() {
+            let is_loading = self.loaded_at.get(&host).is_some_and(|&at| now < at);
+            count +=
+                u64::from(server.repl.is_replica() && (is_loading || !server.repl.is_connected()));
+        }
+        count
+    }
 }
