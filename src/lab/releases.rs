@@ -38,8 +38,12 @@ pub(crate) fn unknown(grid: &Grid, provenance: &Provenance) -> Vec<Version> {
     if distinct.len() < 2 {
         return Vec::new();
     }
-    let all = BTreeSet::from_iter(distinct.into_iter().flatten());
-    all.into_iter().filter(|version| version.substitute().is_some()).collect()
+    unknown_among(&Vec::from_iter(BTreeSet::from_iter(distinct.into_iter().flatten())))
+}
+
+/// Returns the versions that cannot be compared with the others.
+pub(crate) fn unknown_among(versions: &[Version]) -> Vec<Version> {
+    versions.iter().copied().filter(|version| version.is_unknown_among(versions)).collect()
 }
 
 fn in_variant(source: &Source, settings: &[Setting]) -> BTreeSet<Version> {
@@ -57,10 +61,9 @@ fn named_in(text: &str) -> Vec<Version> {
 }
 
 /// Says why there is no verdict and what to use instead. `None` if all rules are known.
-pub(crate) fn no_verdict(versions: &[Version]) -> Option<String> {
-    let unknown = versions.iter().filter(|version| version.substitute().is_some());
-    let unknown = Vec::from_iter(unknown.map(|version| version.name()));
-    let known = BTreeSet::from_iter(versions.iter().filter_map(|version| version.substitute()));
+pub(crate) fn no_verdict(unknown: &[Version]) -> Option<String> {
+    let known = BTreeSet::from_iter(unknown.iter().filter_map(|version| version.substitute()));
+    let unknown = Vec::from_iter(unknown.iter().map(|version| version.name()));
     let known = Vec::from_iter(known.into_iter().map(Version::name));
     (!unknown.is_empty()).then(|| {
         tr!(

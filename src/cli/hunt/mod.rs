@@ -260,13 +260,16 @@ impl HuntArgs {
                 ),
             ));
         }
-        if let Some(note) = self.versions.iter().find_map(|version| version.substitute_note()) {
-            return Err(error!("no comparison is possible: {note}", "无法比较：{note}").with_help(
-                text!(
+        for version in &self.versions {
+            let Some(note) = version.substitute_note() else { continue };
+            if version.is_unknown_among(&self.versions) {
+                let error = error!("no comparison is possible: {note}", "无法比较：{note}");
+                return Err(error.with_help(text!(
                     "name a known release, or use --server OLD --server NEW",
                     "请改用已知的版本，或使用 --server OLD --server NEW"
-                ),
-            ));
+                )));
+            }
+            output::note(note);
         }
         let models = self.versions.iter().copied().map(Side::Model);
         let mut sides = models.chain(self.servers.builds()?.into_iter().map(Side::Real));

@@ -19,7 +19,7 @@ impl VersionComparison<'_> {
             "elections",
             "messages/s",
         ];
-        if let Some(text) = releases::no_verdict(&self.args.versions) {
+        if let Some(text) = releases::no_verdict(&releases::unknown_among(&self.args.versions)) {
             writeln!(out, "**{text}**\n")?;
         }
         writeln!(out, "{} runs of each version.", self.args.trials)?;

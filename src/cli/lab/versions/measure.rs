@@ -3,6 +3,7 @@
 use super::{VersionComparison, VersionsArgs};
 use crate::base::{Error, Lang, error, tr};
 use crate::check::recovery::RunLength;
+use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::lab::budget::Trials;
 use crate::lab::experiment::{FORMAT, Grid, Identity, Sweep};
@@ -80,7 +81,12 @@ pub(super) fn measure<'a>(
 ) -> Result<VersionComparison<'a>, Error> {
     let subjects = subjects(args, scenario)?;
     let versions = if args.versions.is_empty() { &Version::ALL[..] } else { &args.versions };
-    let unknown_rules = releases::no_verdict(versions);
+    let unknown_rules = releases::no_verdict(&releases::unknown_among(versions));
+    if unknown_rules.is_none() {
+        for note in versions.iter().filter_map(|version| version.substitute_note()) {
+            output::note(note);
+        }
+    }
     let planned = args.trials * (versions.len() * subjects.len()) as u64;
     let job = Job::new(planned, &tr!("trials", "次试验"));
     let trials = Trials { count: args.trials, first_seed: args.seed };

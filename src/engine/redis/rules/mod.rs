@@ -193,10 +193,27 @@ impl Version {
     /// Returns a note that says so, if there is a substitute.
     pub fn substitute_note(self) -> Option<String> {
         let older = self.substitute()?;
-        Some(tr!(
-            "the rules of {self} are not known yet, so it follows those of {older}",
-            "还不知道 {self} 的规则，暂按 {older} 的规则模拟"
-        ))
+        Some(if older.0.series() == self.0.series() {
+            tr!(
+                "{self} follows the rules of its series, {older}",
+                "{self} 沿用所属系列 {older} 的规则"
+            )
+        } else {
+            tr!(
+                "the rules of {self} are not known yet, so it follows those of {older}",
+                "还不知道 {self} 的规则，暂按 {older} 的规则模拟"
+            )
+        })
+    }
+
+    /// Returns whether too little is known of this release to compare it with `others`. A patch
+    /// release inherits the rules of its series, so it cannot be compared with those.
+    #[doc(hidden)]
+    pub fn is_unknown_among(self, others: &[Version]) -> bool {
+        let Some(older) = self.substitute() else { return false };
+        let has_same_rules =
+            |other: &Version| *other != self && other.substitute().unwrap_or(*other) == older;
+        older.0.series() != self.0.series() || others.iter().any(has_same_rules)
     }
 
     /// Returns whether it is newer than any series that was compared with a real program.

@@ -9,7 +9,8 @@ pub fn reference_markdown() -> String {
         "# Version rules\n\nVersions of Redis and Valkey differ in how they detect failures, \
          elect replicas and fail over. `version` in `[cluster]`, `[replication]`, `[sentinel]` or \
          `[[node]]` of a scenario can be any release since Redis 6.2, such as `redis-7.2.5`. The \
-         name of a series means its latest known release: {}. The default is `{}`. A release that \
+         name of a series means its latest known release: {}. The default is `{}`. A later patch \
+         release inherits the rules of its series, with a note. A series that \
          is too new to be known gets the rules of the one before it, with a note, and a \
          comparison with it has no verdict. `redis-unstable` and `valkey-unstable` are the latest \
          known releases with those changes of their development branches that are listed here. \
