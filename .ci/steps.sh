@@ -331,6 +331,21 @@ step_upgrades() {
     install_older_servers
     cargo test --locked --test main verify::upgrades -- --ignored --nocapture | tee "$scratch/upgrades.log"
     grep -q '2 passed' "$scratch/upgrades.log"
+    local release
+    for release in redis-{7.2.5,7.2.7,7.4.0,7.4.7,8.8.0} valkey-{9.0.3,9.1.0}; do
+        install_release "$release"
+    done
+    tests/verify/mixed_clusters.py "$target/debug/slotscope" "$tools"
+}
+
+step_tool() {
+    install_servers
+    build_release
+    local server servers=()
+    for server in $(tr : ' ' <<<"$SLOTSCOPE_SERVERS"); do
+        servers+=("$(command -v "$server")")
+    done
+    tests/verify/cluster_tool.py "$slotscope" "${servers[@]}"
 }
 
 # Runs the commands of a textbook chapter against simulated servers.

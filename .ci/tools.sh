@@ -79,15 +79,18 @@ install_servers() {
     install_server valkey-server "$VALKEY"
 }
 
+install_release() { # install_release NAME-VERSION, such as redis-7.2.5: installs it in that folder of $tools
+    [ -x "$tools/$1/bin/${1%-*}-server" ] ||
+        micromamba create --quiet --yes --prefix "$tools/$1" -c conda-forge "${1%-*}-server=${1#*-}"
+}
+
 # The other releases whose files and dumps are compared.
 install_older_servers() {
     install_servers
-    local version folder
-    for version in 6.2.6 7.2.11; do
-        folder=$tools/redis-$version
-        [ -x "$folder/bin/redis-server" ] ||
-            micromamba create --quiet --yes --prefix "$folder" -c conda-forge "redis-server=$version"
-        SLOTSCOPE_SERVERS+=:$folder/bin/redis-server
+    local release
+    for release in redis-6.2.6 redis-7.2.11; do
+        install_release $release
+        SLOTSCOPE_SERVERS+=:$tools/$release/bin/redis-server
     done
 }
 

@@ -35,6 +35,10 @@ impl ShardMember {
         ShardMember { name, series, rules, conf, master }
     }
 
+    pub fn release(&self) -> Release {
+        self.rules.version.release()
+    }
+
     /// Returns whether it can load the dump that `master` sends in a full synchronisation.
     fn can_sync_from(&self, master: &ShardMember) -> bool {
         let announced = self.rules.cluster.setslot_replicated.then_some(self.rules.version);

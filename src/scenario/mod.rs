@@ -49,6 +49,7 @@ mod loaded;
 mod lookalikes;
 pub(crate) mod lower;
 mod manual;
+pub(crate) mod mixed_cluster;
 pub(crate) mod mixes;
 mod named;
 mod read;

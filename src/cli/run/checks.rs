@@ -7,6 +7,7 @@ use crate::check::{
     CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict, Violation,
 };
 use crate::cli::output::{self, result_cell};
+use crate::scenario::mixed_cluster::MixedCluster;
 use crate::support::report::{Column, Report, Table, Tone, counted};
 use crate::world::World;
 
@@ -148,7 +149,16 @@ fn add_success(report: &mut Report, run: &CheckedRun) {
     if !unchecked.is_empty() {
         text = tr!("{text} (not checked: {unchecked})", "{text}（未检查：{unchecked}）");
     }
-    report.paragraph(Tone::Good, text);
+    let w = &run.outcome.world;
+    if w.plan.real_program().is_some() || MixedCluster::of_run(w).known_failures().is_empty() {
+        report.paragraph(Tone::Good, text);
+    } else {
+        let text = tr!(
+            "{text}, but real servers are known to fail in this mix",
+            "{text}，但已知真实服务器这样混用会出错"
+        );
+        report.paragraph(Tone::Warning, text);
+    }
 }
 
 fn describe_success(expectations: usize, expected_violations: usize) -> String {

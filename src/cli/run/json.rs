@@ -13,7 +13,7 @@ use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::redis::tools::clients::App;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
 use crate::trace::MODEL;
 use crate::world::World;
 
@@ -28,6 +28,8 @@ pub(super) struct RunJson<'a> {
     losses: Vec<LossJson<'a>>,
     lost_data: Vec<LostDataJson<'a>>,
     missed_steps: Vec<MissJson<'a>>,
+    /// A sentence for each pair of releases in the cluster that fails on real servers.
+    known_failures: Vec<String>,
     requests: Option<RequestsJson>,
     replication: ReplicationJson<'a>,
     choices: Vec<ChoiceJson<'a>>,
@@ -163,6 +165,7 @@ impl<'a> RunJson<'a> {
             losses: LossJson::all(w, &summary, blame),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
+            known_failures: MixedCluster::of_run(w).known_failures(),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
             writes: WritesJson::of(outcome),
             requests: experience::requests_json(&experience),

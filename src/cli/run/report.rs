@@ -11,7 +11,7 @@ use crate::cli::notes::{add_misses, add_notes, title};
 use crate::cli::servers::add_mishaps;
 use crate::cli::{causes, ending::Ending, outages, output};
 use crate::lab::report::course::{self, Course};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
 use crate::support::report::abbreviated_names;
 use crate::support::report::{DEFAULT_WIDTH, Report, Table, Tone, counted, wrap};
 use crate::trace::MODEL;
@@ -225,9 +225,18 @@ impl RunReport<'_> {
             report.answer(Tone::Bad, failure);
         }
         let has_losses = self.writes.has_losses() || !self.summary.lost_data.is_empty();
-        let tone = if has_losses { Tone::Warning } else { Tone::Strong };
+        let mixed = MixedCluster::of_run(self.world);
+        let known_failures = mixed.known_failures();
+        let tone =
+            if has_losses || !known_failures.is_empty() { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
+        for failure in known_failures {
+            report.warning(failure);
+        }
         report.caveat(unsimulated::caveat([&*self.scenario.plan]));
+        if self.world.plan.real_program().is_none() {
+            report.caveat(mixed.doubt());
+        }
         if !title_fits_above {
             report.aside(&title);
         }

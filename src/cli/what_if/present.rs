@@ -17,6 +17,7 @@ use crate::operate::what_if::trouble::{
 };
 use crate::params::Config;
 use crate::redis::rules::Version;
+use crate::scenario::mixed_cluster::MixedCluster;
 use crate::scenario::mixes::{Mix, ShardMember, mixes};
 use crate::support::report::abbreviated_names;
 use crate::world::World;
@@ -65,7 +66,8 @@ impl CurrentState {
             Some(ShardMember::new(node.name.clone(), release, Config::clone(&node.conf), master))
         };
         let members = Vec::from_iter(world.plan.nodes.iter().map(member));
-        let warnings = mixes(&members).iter().map(Mix::warning).collect();
+        let mut warnings = MixedCluster::of_run(&world).warnings();
+        warnings.extend(mixes(&members).iter().map(Mix::warning));
         CurrentState { warnings, examiner: Examiner::of_world(world), ..CurrentState::default() }
     }
 

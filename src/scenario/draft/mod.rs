@@ -14,6 +14,7 @@ use super::MAX_NODES;
 use crate::base::{Dur, Error, error, tr};
 use crate::params::{Config, Source};
 use crate::redis::rules::Version;
+use crate::scenario::mixed_cluster::MixedCluster;
 use crate::scenario::mixes::{ShardMember, mixes};
 use crate::slot::SlotSet;
 use crate::support::report::{counted, grouped};
@@ -246,7 +247,8 @@ impl Draft {
         }
     }
 
-    /// Adds a warning for each mix of versions in which a full synchronisation fails.
+    /// Adds a warning for each mix of versions in which a full synchronisation or the cluster
+    /// bus fails.
     pub fn warn_about_versions(&mut self) {
         let member = |node: usize| {
             let mut conf = Config::default();
@@ -258,8 +260,15 @@ impl Draft {
             let release = self.own_versions.get(&node).unwrap_or(&self.version).release();
             Some(ShardMember::new(format!("n{}", node + 1), release, conf, self.master_of(node)))
         };
-        for mix in mixes(&Vec::from_iter((0..self.node_count()).map(member))) {
+        let members = Vec::from_iter((0..self.node_count()).map(member));
+        for mix in mixes(&members) {
             self.remarks.warn(mix.warning());
+        }
+        if self.masters.is_some() {
+            let releases = members.iter().flatten().map(ShardMember::release);
+            for warning in MixedCluster::of(releases).warnings() {
+                self.remarks.warn(warning);
+            }
         }
     }
 

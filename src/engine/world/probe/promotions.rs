@@ -62,7 +62,8 @@ impl World {
         self.host_at(addr).or_else(|| self.last_host_at(addr))
     }
 
-    fn is_cluster_node(&self, host: HostId) -> bool {
+    #[doc(hidden)]
+    pub fn is_cluster_node(&self, host: HostId) -> bool {
         self.plan.nodes.get(host.index()).is_some_and(|node| node.conf.cluster_enabled)
     }
 }

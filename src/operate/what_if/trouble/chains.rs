@@ -4,6 +4,7 @@ use super::deployment::Deployment;
 use super::node::ObservedNode;
 use crate::operate::what_if::evidence::Address;
 use crate::params::Config;
+use crate::scenario::mixed_cluster::MixedCluster;
 use crate::scenario::mixes::{Mix, ShardMember, mixes};
 
 impl Deployment {
@@ -44,8 +45,15 @@ impl Deployment {
         mixes(&Vec::from_iter(self.nodes.iter().enumerate().map(member)))
     }
 
-    /// Returns a sentence for each mix of versions that only matters after a failover.
-    pub fn failover_warnings(&self) -> Vec<String> {
-        self.mixes().iter().filter(|mix| mix.is_after_failover).map(Mix::warning).collect()
+    /// Returns a sentence for each mix of versions that may fail later: on the cluster bus, or
+    /// after a failover.
+    pub fn version_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if self.is_cluster() {
+            let releases = self.nodes.iter().filter_map(ObservedNode::release);
+            warnings = MixedCluster::of(releases).warnings();
+        }
+        warnings.extend(self.mixes().iter().filter(|mix| mix.is_after_failover).map(Mix::warning));
+        warnings
     }
 }

@@ -165,7 +165,7 @@ impl Calm {
     fn of(deployment: Deployment) -> Calm {
         Calm {
             refusals: causes::refusals(&deployment),
-            warnings: deployment.failover_warnings(),
+            warnings: deployment.version_warnings(),
             deployment: Some(Box::new(deployment)),
         }
     }

@@ -19,7 +19,7 @@ pub(super) fn all(deployment: &Deployment) -> Vec<String> {
         warnings.extend(last_copies(deployment, master));
         warnings.extend(replicas_that_cannot_save(deployment, master));
     }
-    warnings.extend(deployment.failover_warnings());
+    warnings.extend(deployment.version_warnings());
     warnings.extend(other_groups(deployment));
     warnings
 }
