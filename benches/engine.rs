@@ -172,6 +172,8 @@ fn writes() {
                 keys: Keys { count: 1000, spread: Spread::Uniform, tag: None },
                 value_size: 16,
                 wait: None,
+                endpoint: None,
+                reconnects_on_read_only: false,
             })),
         })
         .collect();

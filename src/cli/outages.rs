@@ -7,7 +7,9 @@ use serde::Serialize;
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::episodes::{Blame, Episode};
-use crate::analysis::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
+use crate::analysis::explain::outage::{
+    self, spared_sentence, stalls_sentence, story, way_off_replica, why_stuck,
+};
 use crate::analysis::explain::summary::Summary;
 use crate::base::tr;
 use crate::service::{Account, Outage, Reason, Span};
@@ -115,6 +117,9 @@ pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
     for stuck in summary.stuck.iter().take(most) {
         report.text(why_stuck(w, stuck));
+        if let Some(way) = way_off_replica(w, stuck) {
+            report.text(way);
+        }
     }
 }
 

@@ -41,7 +41,7 @@ const FILES: &[(&str, &str)] = files! {
         "frozen-master.toml" "partition-without-min-replicas.toml" "partition-with-min-replicas.toml"
         "wait-is-no-promise.toml" "empty-restart.toml" "half-finished-migration.toml" "takeover-conflict.toml"
         "stale-reads.toml" "client-libraries.toml" "several-masters-die.toml" "one-shard-down.toml"
-        "two-clusters-meet.toml" "announced-address.toml";
+        "two-clusters-meet.toml" "announced-address.toml" "one-address.toml";
     "sentinel":
         "sandbox.toml" "chapter-sentinel.toml" "five-sentinels.toml" "quorum-without-majority.toml"
         "two-sentinels.toml" "split-vote.toml" "partitioned-master-min-replicas-0.toml"
@@ -65,7 +65,7 @@ const FILES: &[(&str, &str)] = files! {
         "replaced-target-returns.toml" "replaced-importer-returns.toml" "oldest-data-wins.toml"
         "reset-keeps-old-master.toml" "coordinated-pause.toml" "phantom-replica.toml"
         "earlier-election.toml" "demotion-first.toml" "fix-deletes-keys.toml"
-        "fail-after-loading.toml";
+        "fail-after-loading.toml" "last-slots.toml";
     "lessons/conf":
         "26379.conf" "26380.conf" "26381.conf" "7000.conf" "7001.conf" "7002.conf" "7003.conf" "7004.conf"
         "7005.conf";

@@ -140,6 +140,17 @@ fn client_libraries(out: &mut String) {
         out.push_str(&format!("| {} | {} | {} |\n", names.join(", "), rules.source, rules.doc));
     }
     out.push_str(
+        "\nWith an `endpoint`:\n\n| library | source | behaviour | `reconnect-on-readonly` is its |\n\
+         | --- | --- | --- | --- |\n",
+    );
+    for releases in LibraryRules::ALL.chunk_by(|a, b| a.standalone == b.standalone) {
+        let rules = releases[0].standalone;
+        let names = Vec::from_iter(releases.iter().map(|rules| format!("`{}`", rules.name)));
+        let names = names.join(", ");
+        let option = rules.reconnect_option.unwrap_or("no option");
+        out.push_str(&format!("| {names} | {} | {} | {option} |\n", rules.source, rules.doc));
+    }
+    out.push_str(
         "\nFor `sentinel-writer`:\n\n| library | source | behaviour |\n| --- | --- | --- |\n",
     );
     for (name, preset) in Preset::ASKING {

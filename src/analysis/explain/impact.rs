@@ -122,12 +122,35 @@ pub(crate) fn why_stuck(w: &World, stuck: &StuckClient) -> String {
     )
 }
 
+/// Says how a client that is stuck on a replica would leave it, if its library keeps it there.
+pub(crate) fn way_off_replica(w: &World, stuck: &StuckClient) -> Option<String> {
+    let app = w.client(stuck.client)?.app()?.spec();
+    if stuck.setback != Setback::ReadOnly || !app.stays_on_replica() {
+        return None;
+    }
+    let library = app.rules.name;
+    Some(match app.rules.standalone.reconnect_option {
+        Some(option) if app.endpoint.is_some() => tr!(
+            "{library} keeps such a connection, unless {option} is set (`reconnect-on-readonly`).",
+            "{library} 会继续使用这个连接，除非设置了 {option}（`reconnect-on-readonly`）。"
+        ),
+        _ => tr!(
+            "It keeps such a connection, unless the application closes it \
+             (`reconnect-on-readonly`).",
+            "它会继续使用这个连接，除非应用自己把它关掉（`reconnect-on-readonly`）。"
+        ),
+    })
+}
+
 pub(crate) fn describe_setback(stuck: &StuckClient) -> String {
     match stuck.setback {
         Setback::Unconfirmed => {
             tr!("too few replicas confirmed its writes", "确认写入的从节点不够")
         }
         Setback::Waited => tr!("its commands waited for replies", "它的命令一直在等待回复"),
+        Setback::ReadOnly => {
+            tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
+        }
         Setback::Failed => tr!("its commands got errors", "它的命令收到的是错误"),
     }
 }

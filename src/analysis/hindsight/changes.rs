@@ -93,6 +93,7 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     if let Some(app) = app {
         changes.add_for_app(app, replicas);
     }
+    changes.add_for_endpoints(plan);
     if conf.save.is_empty() && !conf.appendonly {
         changes.add("save", "60 1", LostData);
     }
@@ -179,8 +180,31 @@ impl Changes {
         if app.rules.timeout.is_none_or(|timeout| timeout > Dur::secs(1)) {
             self.add("client.timeout", "1s", StuckClient);
         }
-        if app.rules.name != "plain" {
+        if app.rules.name != "plain" && app.endpoint.is_none() {
             self.add("client.library", "plain", StuckClient);
+        }
+    }
+
+    /// Adds the ways in which an application leaves a former master sooner.
+    fn add_for_endpoints(&mut self, plan: &Plan) {
+        for client in &plan.clients {
+            let ClientSpec::App(app) = &client.spec else { continue };
+            let Some(endpoint) = app.endpoint else { continue };
+            let is_like_all = plan.clients.iter().all(|other| other.spec == client.spec);
+            let table =
+                if is_like_all { "client".into() } else { format!("client.{}", client.name) };
+            if app.stays_on_replica() {
+                self.add(&format!("{table}.reconnect-on-readonly"), true, StuckClient);
+            }
+            if !endpoint.closes_connections {
+                self.add(&format!("{table}.endpoint.closes-connections"), true, StuckClient);
+            }
+            if endpoint.moves_after > Dur::secs(1) {
+                self.add(&format!("{table}.endpoint.moves-after"), "1s", StuckClient);
+            }
+            if is_like_all {
+                return;
+            }
         }
     }
 

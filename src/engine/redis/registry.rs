@@ -107,7 +107,7 @@ pub struct Registry {
     /// still resolve.
     pub(crate) lost_lookup: Option<Dur>,
     /// Whether programs report their events to the world, which is needed when a scenario step is
-    /// waiting for one.
+    /// waiting for one, or an address follows the master.
     pub(crate) reports_events: bool,
     /// For each node id, the host that last used it.
     owner: Vec<Option<HostId>>,

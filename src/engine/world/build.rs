@@ -55,6 +55,7 @@ impl World {
             readings: Default::default(),
             tap: None,
             last_write: None,
+            endpoint: None,
             last_data: BTreeMap::new(),
             plan,
         };

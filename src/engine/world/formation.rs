@@ -197,6 +197,7 @@ impl World {
         self.spread_fsyncs();
         self.note_first_stances();
         self.start_readings();
+        self.open_endpoint();
         self.schedule_steps();
         for host in self.hosts.ids() {
             if let Some(Program::Client(_) | Program::SentinelClient(_) | Program::Outside(_)) =

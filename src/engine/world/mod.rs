@@ -9,7 +9,7 @@
 //! | topic | modules |
 //! | --- | --- |
 //! | event loops | `wake`, `turn`, `timers`, and `parking` (a shortcut for dead nodes) |
-//! | TCP | `net`, `connect`, `io`, `retransmit` |
+//! | TCP | `net`, `connect`, `io`, `retransmit`, `endpoint` |
 //! | machines | `process`, `disk`, and `real` (the hosts of real servers) |
 //! | up to time zero | `build`, `formation`, `settled` |
 //! | steps | `act`, `links`, `operator`, `routine`, and `faults` (those that overlap) |
@@ -24,6 +24,7 @@ mod data_limit;
 pub mod dataset;
 mod deprecated;
 mod disk;
+mod endpoint;
 mod event;
 mod external;
 mod faults;
@@ -65,6 +66,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::base::{Dur, IdVec, Quantiles, SimTime, rng::mix};
 use crate::params::Declared;
+use crate::redis::tools::clients::Backends;
 use crate::redis::{ConnIds, Databases, Effect, File, registry::Registry};
 use crate::trace::{Event, Fact, FactId, HostId, Level, Trace};
 use addresses::{AddressBook, NodePort};
@@ -117,6 +119,8 @@ pub struct World {
     /// a TCP segment.
     write_number: u32,
     external: external::External,
+    /// The master and the addresses behind the applications' one address, if they use one.
+    endpoint: Option<(HostId, Backends)>,
 
     // Progress through the plan.
     forming: formation::Forming,

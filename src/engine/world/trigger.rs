@@ -71,7 +71,7 @@ impl World {
                 Some(trigger) => self.waiting.push(Waiting { step: index, trigger, due: None }),
             }
         }
-        self.names.reports_events = !self.waiting.is_empty();
+        self.names.reports_events = self.needs_events();
     }
 
     /// Returns the steps with their actual times in this run, omitting those whose trigger has not
@@ -94,11 +94,13 @@ impl World {
     }
 
     /// Schedules the steps that are waiting for this event. Network changes with no delay are
-    /// applied immediately, so they affect messages that the host sends in the same turn.
+    /// applied immediately, so they affect messages that the host sends in the same turn. The event
+    /// may also move the applications' address.
     pub(super) fn trigger_steps(&mut self, event: FactId) {
         let (Some(e), Some(formed)) = (self.trace.get(event).cloned(), self.formed_at) else {
             return;
         };
+        self.follow_master(&e);
         let plan = self.plan.clone();
         for index in 0..self.waiting.len() {
             let Waiting { step, ref trigger, due } = self.waiting[index];
@@ -116,6 +118,10 @@ impl World {
                 self.queue.push(due, Ev::Step(step as u32));
             }
         }
-        self.names.reports_events = self.waiting.iter().any(|waiting| waiting.due.is_none());
+        self.names.reports_events = self.needs_events();
+    }
+
+    fn needs_events(&self) -> bool {
+        self.endpoint.is_some() || self.waiting.iter().any(|waiting| waiting.due.is_none())
     }
 }

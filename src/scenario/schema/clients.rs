@@ -9,7 +9,7 @@ table! {
     Client = "[[client]]",
         "A program that reads and writes from the moment the cluster is formed. Each client has its own keys.";
     kind: Option<Spanned<String>> = "word", "required",
-        "`app`: an application with a client library. In a cluster it follows the slot map. Under sentinels it finds the master as its library does. With neither, it writes to the first server whose ROLE is master, and looks again after each failure. `cluster-writer`: an `app` with at most one command in flight. `sentinel-writer`: writes to the master that the sentinels name. `writer`: writes one key on one node at a fixed rate, without waiting for replies. `prober`: sends one write at a time to one node, and records when the reply changes. `outside`: external programs whose requests were recorded by `slotscope serve`.";
+        "`app`: an application with a client library. In a cluster it follows the slot map. Under sentinels it finds the master as its library does. With an `endpoint`, it knows only that address. With none of these and no library, it writes to the first server whose ROLE is master, and looks again after each failure. `cluster-writer`: an `app` with at most one command in flight. `sentinel-writer`: writes to the master that the sentinels name. `writer`: writes one key on one node at a fixed rate, without waiting for replies. `prober`: sends one write at a time to one node, and records when the reply changes. `outside`: external programs whose requests were recorded by `slotscope serve`.";
     name: Option<Spanned<String>> = "name", "client1, ...", "Its name.";
     count: Option<Spanned<i64>> = "1 to 1000", "one, without a number",
         "Number of clients, named `name-1`, `name-2`, and so on.";
@@ -40,6 +40,10 @@ table! {
     sentinel_timeout: Option<Spanned<Time>> = TIME, "`timeout`; none for ioredis", "app: how long a library waits for the answer of a sentinel. In ioredis, this is `sentinelCommandTimeout`.";
     retries: Option<Spanned<i64>> = "0 to 100", "the library's", "app: how often a command is sent again.";
     wait: Option<Spanned<Wait>> = "table", "none", "app: WAIT after each write; see `wait`.";
+    endpoint: Option<Spanned<Endpoint>> = "table", "none; for a library without a cluster or sentinels, one with the defaults",
+        "app: it connects to one address that follows the master; see `endpoint`.";
+    reconnect_on_readonly: Option<Spanned<bool>> = "true or false", "false",
+        "app: it closes a connection that answers READONLY. The [libraries](#client-libraries) say which of their options this is.";
     node: Option<Spanned<String>> = NODE, "required for writer and prober",
         "writer, prober: its node. app: all its keys are in one slot that this node owns at first.";
     key: Option<Spanned<String>> = "text", "one of the node's", "writer, prober: its key.";
@@ -54,6 +58,13 @@ table! {
         "A write only counts as acknowledged if WAIT confirms this number of replicas. Otherwise its outcome is unknown.";
     replicas: Option<Spanned<i64>> = "1 to 1000", "required", "Number of replicas.";
     timeout: Option<Spanned<Time>> = TIME, "1s", "How long the server waits for them. `0s` is no limit.";
+}
+
+table! {
+    Endpoint = "endpoint",
+        "An address that leads to the server that was promoted last, such as a DNS name, a Kubernetes Service or a proxy. With `read-from = \"replica\"`, a second one leads to the running replicas.";
+    moves_after: Option<Spanned<Time>> = TIME, "0s", "The time from a promotion until new connections reach the new master.";
+    closes_connections: bool = "true or false", "false", "Whether the connections to the former master are closed then.";
 }
 
 words! {

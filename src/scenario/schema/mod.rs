@@ -38,7 +38,7 @@ const TRANSLATABLE: &str = "text, or texts";
 #[rustfmt::skip]
 pub(super) const TABLES: &[Table] = &[
     File::TABLE, Cluster::TABLE, Replication::TABLE, Sentinel::TABLE, Data::TABLE, Network::TABLE, Quantiles::TABLE,
-    Node::TABLE, Clock::TABLE, Client::TABLE, Wait::TABLE, Step::TABLE, After::TABLE, Do::TABLE, Restart::TABLE, RollingRestart::TABLE,
+    Node::TABLE, Clock::TABLE, Client::TABLE, Wait::TABLE, Endpoint::TABLE, Step::TABLE, After::TABLE, Do::TABLE, Restart::TABLE, RollingRestart::TABLE,
     SlowDisk::TABLE, ErrorOf::TABLE, Cut::TABLE, Slow::TABLE, ClockJump::TABLE, Busy::TABLE, Command::TABLE, RedisCli::TABLE,
     CopyFile::TABLE, Ask::TABLE, Expect::TABLE, Failover::TABLE, Refused::TABLE, Migrated::TABLE,
     Writes::TABLE, Key::TABLE, CliWanted::TABLE, Reply::TABLE, Happened::TABLE, What::TABLE, Oracle::TABLE,

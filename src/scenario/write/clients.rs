@@ -66,9 +66,17 @@ fn app(out: &mut String, spec: &AppSpec) {
     put_some(out, "timeout", changed(spec.rules.timeout, rules.timeout));
     put_some(out, "connect-timeout", changed(spec.rules.connect_timeout, rules.connect_timeout));
     put_some(out, "sentinel-timeout", spec.rules.sentinel.and_then(|own| own.timeout).map(time));
-    let retries = |rules: &LibraryRules| (rules.retries, rules.sentinel.map(|own| own.retries));
+    let retries = |rules: &LibraryRules| {
+        (rules.retries, rules.standalone.retries, rules.sentinel.map(|own| own.retries))
+    };
     let has_own_retries = retries(&spec.rules) != retries(&rules);
     put_if(out, has_own_retries, "retries", spec.rules.retries);
+    put_if(out, spec.reconnects_on_read_only, "reconnect-on-readonly", true);
+    if let Some(endpoint) = spec.endpoint {
+        let moves_after = ("moves-after", Some(time(endpoint.moves_after)));
+        let closes = ("closes-connections", Some(endpoint.closes_connections.to_string()));
+        put(out, "endpoint", table(&[moves_after, closes]));
+    }
     match spec.load {
         Load::Open { interval, poisson, in_flight } => {
             put(out, "rate", per_second(interval));

@@ -57,7 +57,10 @@ fn applications_follow_a_new_master() {
         (PLAIN, operator_swaps_roles),
     ] {
         for library in ["plain", "redis-py", "jedis", "lettuce"] {
-            let client = format!("kind = 'app', rate = 20, library = '{library}'");
+            let mut client = format!("kind = 'app', rate = 20, library = '{library}'");
+            if deployment == PLAIN && library != "plain" {
+                client += ", endpoint.closes-connections = true";
+            }
             let counts = writes(deployment, &client, steps);
             let gap = counts["longest_gap_ms"].as_f64().expect("a gap");
             assert!(gap < 5000.0, "{library} {steps}: {counts}");
@@ -158,4 +161,56 @@ fn some_libraries_retry_after_noreplicas() {
     };
     assert_eq!(refused("redisson"), 0);
     assert!(refused("go-redis-9.22") < refused("go-redis-9.7"));
+}
+
+const SWITCH: &str = "step = [{ at = '2s', do.command = { node = 'n1', run = 'FAILOVER' } }]";
+const KEEPING_LIBRARIES: [&str; 7] =
+    ["redis-py-5", "redis-py-8", "jedis", "lettuce", "redisson", "ioredis", "node-redis"];
+
+#[test]
+fn only_go_redis_leaves_a_former_master_by_itself() {
+    for library in KEEPING_LIBRARIES {
+        assert!(gap_s(PLAIN, &format!("library = '{library}'"), SWITCH) >= 9, "{library}");
+    }
+    assert!(gap_s(PLAIN, "library = 'go-redis'", SWITCH) <= 1);
+}
+
+#[test]
+fn a_client_that_reconnects_waits_only_for_the_address() {
+    let remedies = [
+        "endpoint.moves-after = '3s', reconnect-on-readonly = true",
+        "endpoint = { moves-after = '3s', closes-connections = true }",
+    ];
+    for library in KEEPING_LIBRARIES {
+        for remedy in remedies {
+            let gap = gap_s(PLAIN, &format!("library = '{library}', {remedy}"), SWITCH);
+            assert!((3..=5).contains(&gap), "{library}, {remedy}: {gap}");
+        }
+    }
+}
+
+#[test]
+fn an_address_follows_a_failover_of_sentinels() {
+    let client = "kind = 'app', rate = 20, library = 'jedis', endpoint = {}";
+    let counts = writes(SENTINEL, client, "step = [{ at = '1s', do.kill = 'n1' }]");
+    assert!(counts["acked"].as_u64() > Some(170), "{counts}");
+    assert_eq!(counts["refreshes"], 0, "it asks no sentinel");
+}
+
+#[test]
+fn a_kept_connection_works_again_when_its_server_gets_the_role_back() {
+    let there_and_back = "step = [
+        { at = '2s', do.command = { node = 'n1', run = 'FAILOVER' } },
+        { at = '6s', do.command = { node = 'n2', run = 'FAILOVER' } },
+    ]";
+    assert_eq!(gap_s("replication.replicas = 1", "library = 'ioredis'", there_and_back), 4);
+}
+
+#[test]
+fn reads_behind_an_address_go_to_a_running_replica() {
+    let client = "kind = 'app', library = 'jedis', rate = 20, reads = 50, read-from = 'replica'";
+    let lagging = "step = [{ at = '1s', do.slow = { from = 'n1', to = 'n3', extra = '3s' } },
+        { at = '1s', do.kill = 'n2' }]";
+    let counts = writes(PLAIN, &format!("{client}, keys = 5"), lagging);
+    assert!(counts["stale_reads"].as_u64() > Some(50), "{counts}");
 }

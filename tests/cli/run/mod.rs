@@ -27,9 +27,11 @@ transcripts![
     layout_mistakes,
     limits,
     log_levels,
+    mixed_clusters,
     #[ignore = "slow: .ci/run long"]
     no_successor,
     not_formed,
+    one_address,
     outage_reports,
     replication_reports,
     routine_mistakes,

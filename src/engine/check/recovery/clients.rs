@@ -98,10 +98,13 @@ fn would_write_to(w: &World, client: &ClientPlan, master: HostId) -> bool {
             let mut keys = 0..app.keys.count.min(KEYS_SEARCHED);
             keys.any(|n| slots.contains(key_slot(&app.key(&client.name, n))))
         }
+        (ClientSpec::App(app), None) if app.endpoint.is_some() => {
+            w.endpoint_master() == Some(master)
+        }
         (ClientSpec::App(_), None) => match w.plan.discovery() {
             Discovery::Sentinel { group, .. } => is_monitored_as(w, master, &group),
             // Nothing tells clients which of several masters is the right one.
-            Discovery::Replication | Discovery::Cluster => false,
+            Discovery::Replication | Discovery::Cluster | Discovery::Endpoint => false,
         },
         (ClientSpec::Sentinel(spec), _) if spec.preset != Preset::Sticky => {
             is_monitored_as(w, master, &spec.group)

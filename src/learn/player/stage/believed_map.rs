@@ -41,7 +41,7 @@ impl Scene<'_> {
     /// Returns the slot map of an application.
     pub(super) fn client_slots(&self, client: usize) -> Option<Vec<SlotRun>> {
         let app = self.world.client(HostId::new(client))?.app()?;
-        let master = |slot: u16| app.topology.shard(slot).map(|shard| shard.master);
+        let master = |slot: u16| app.write_target(slot);
         let mut runs = Vec::new();
         let mut first = 0;
         for last in 0..SLOTS {

@@ -132,8 +132,8 @@ impl Scene<'_> {
     pub(super) fn write_targets(&self, client: usize) -> Vec<usize> {
         let mut targets = Vec::from_iter(self.single_target(client));
         if let Some(app) = self.world.client(HostId::new(client)).and_then(|client| client.app()) {
-            let shards = app.slots().take(SAMPLED_KEYS).filter_map(|slot| app.topology.shard(slot));
-            let masters = BTreeSet::from_iter(shards.map(|shard| shard.master));
+            let slots = app.slots().take(SAMPLED_KEYS);
+            let masters = BTreeSet::from_iter(slots.filter_map(|slot| app.write_target(slot)));
             targets.extend(masters.into_iter().filter_map(|node| self.host_in_map(app, node)));
         }
         // Before its first write, a client without a slot map has only one choice.

@@ -1,11 +1,13 @@
 //! Converts the clients that model an application: their library, their load and their keys.
 
+use std::ops::Range;
+
 use serde_spanned::Spanned;
 
 use super::{DEFAULT_RATE, LIBRARY, timeout};
 use crate::base::{Dur, tr};
 use crate::redis::tools::clients::workload::{Keys, Load, Spread};
-use crate::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom};
+use crate::redis::tools::clients::{AppSpec, ClientSpec, Endpoint, LibraryRules, ReadFrom};
 use crate::scenario::lower::{Lower, errors::out_of_range, span};
 use crate::scenario::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 
@@ -21,7 +23,7 @@ impl Lower {
     ) -> Option<ClientSpec> {
         self.refuse_key(client, span(&client.key), "key");
         let rules = self.rules(client);
-        self.note_unused_library(client);
+        let endpoint = self.endpoint(client);
         let load = self.load(client, default_in_flight);
         let reads = self.number(&client.reads, 0..=100, "reads");
         let keys = self.app_keys(client)?;
@@ -38,22 +40,52 @@ impl Lower {
             value_size: size.unwrap_or(DEFAULT_VALUE_BYTES) as u32,
             throughput: None,
             wait,
+            endpoint,
+            reconnects_on_read_only: client
+                .reconnect_on_readonly
+                .as_ref()
+                .is_some_and(|it| *it.get_ref()),
         };
         self.declare_throughput(client, &mut app);
         Some(ClientSpec::App(Box::new(app)))
     }
 
-    fn note_unused_library(&mut self, client: &schema::Client) {
-        if let Some(library) = &client.library
-            && !self.nodes.iter().any(|n| n.conf.cluster_enabled || n.sentinel.is_some())
-        {
-            self.notes.push(tr!(
-                "without a cluster or sentinels, an app takes only the timeouts and retries from \
-                 the library `{}`",
-                "既没有集群也没有哨兵时，app 只沿用客户端库 `{}` 的超时和重试设置",
-                library.get_ref()
-            ));
+    fn endpoint(&mut self, client: &schema::Client) -> Option<Endpoint> {
+        if self.nodes.iter().any(|node| node.conf.cluster_enabled) {
+            self.refuse_in_cluster(span(&client.endpoint), "endpoint");
+            self.refuse_in_cluster(span(&client.reconnect_on_readonly), "reconnect-on-readonly");
+            return None;
         }
+        if let Some(table) = client.endpoint.as_ref().map(Spanned::get_ref) {
+            let moves_after = table.moves_after.as_ref().map_or(Dur::ZERO, |time| time.get_ref().0);
+            return Some(Endpoint { moves_after, closes_connections: table.closes_connections });
+        }
+        let library = client.library.as_ref()?.get_ref();
+        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
+        if has_sentinels || library == LibraryRules::PLAIN.name {
+            return None;
+        }
+        let note = tr!(
+            "`{library}` gets one address, which follows the master at once and closes no \
+             connection; `endpoint` changes that",
+            "`{library}` 只连接一个地址，该地址立即跟随主节点，且不关闭已有连接；可用 `endpoint` 修改"
+        );
+        if !self.notes.contains(&note) {
+            self.notes.push(note);
+        }
+        Some(Endpoint::default())
+    }
+
+    fn refuse_in_cluster(&mut self, place: Option<Range<usize>>, key: &str) {
+        let Some(place) = place else { return };
+        self.report(
+            place,
+            tr!(
+                "`{key}` has no effect in a cluster, where a client follows the slot map",
+                "集群中的客户端按槽映射访问节点，`{key}` 不起作用"
+            ),
+            tr!("remove it, or use [replication]", "请删除它，或改用 [replication]"),
+        );
     }
 
     /// `reads` is the percentage of commands that read.
@@ -125,6 +157,7 @@ impl Lower {
         }
         if let Some(n) = self.number(&client.retries, 0..=100, "retries") {
             rules.retries = n as u32;
+            rules.standalone.retries = n as u32;
             if let Some(sentinel) = &mut rules.sentinel {
                 sentinel.retries = n as u32;
             }

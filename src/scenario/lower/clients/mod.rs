@@ -147,7 +147,7 @@ impl Lower {
     ) -> Option<ClientSpec> {
         refuse_keys!(self, client: arrivals workers think reads read_from keys spread tag);
         refuse_keys!(self, client: value_size throughput connect_timeout retries wait node key);
-        refuse_keys!(self, client: sentinel_timeout);
+        refuse_keys!(self, client: sentinel_timeout endpoint reconnect_on_readonly);
         let preset = match &client.library {
             Some(name) => self.look_up(name, LIBRARY, Preset::ASKING)?,
             None => Preset::RedisPy,
@@ -206,7 +206,7 @@ impl Lower {
     ) -> Option<ClientSpec> {
         refuse_keys!(self, client: library arrivals in_flight workers think reads read_from keys);
         refuse_keys!(self, client: spread tag value_size timeout connect_timeout retries wait);
-        refuse_keys!(self, client: throughput sentinel_timeout);
+        refuse_keys!(self, client: throughput sentinel_timeout endpoint reconnect_on_readonly);
         let interval = self.interval(client, kind.default_rate());
         let node = self.require(&client.node, place, NODE_EXAMPLE)?;
         let index = self.node_index(node)?;

@@ -7,11 +7,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::discovery::Discovery;
+use super::endpoint::Endpoint;
 use super::history::{self, History, LONG_WAIT, Outages, Struggle};
 use super::lanes::{Activity, Lane, LaneId, Lanes, NEVER};
 use super::library::{LibraryRules, OnFailure};
 use super::links::{Expected, LinkId, Links};
 use super::lookup::Lookup;
+use super::sentinel_rules::OnReadOnly;
 use super::topology::{NO_INDEX, Node, Topology};
 use super::workload::{Chooser, Keys, Load};
 use super::{Outcome, SEND};
@@ -45,9 +47,27 @@ pub struct AppSpec {
     /// The replica count and timeout for a WAIT after each write. A write counts as acknowledged
     /// only if enough replicas confirm it.
     pub wait: Option<(u32, Dur)>,
+    /// The one address that it connects to, instead of looking for the master.
+    pub endpoint: Option<Endpoint>,
+    /// Whether it closes a connection after READONLY, even if its library would keep it.
+    pub reconnects_on_read_only: bool,
 }
 
 impl AppSpec {
+    /// Returns its reaction to READONLY, or `None` if it then searches for the master by role.
+    pub(super) fn on_read_only(&self) -> Option<OnReadOnly> {
+        let default = match self.endpoint {
+            Some(_) => self.rules.standalone.on_read_only,
+            None => self.rules.sentinel?.on_read_only,
+        };
+        Some(if self.reconnects_on_read_only { OnReadOnly::CloseAndRetry } else { default })
+    }
+
+    /// Returns whether it goes on using a connection that has answered READONLY.
+    pub fn stays_on_replica(&self) -> bool {
+        matches!(self.on_read_only(), Some(OnReadOnly::Fail | OnReadOnly::Retry))
+    }
+
     /// Returns the length in bytes that each write has on the wire, if `throughput` decides that.
     pub fn declared_write_size(&self) -> Option<u64> {
         let Load::Open { interval, .. } = self.load else { return None };
@@ -239,7 +259,9 @@ impl App {
 
     /// Requests the slot map and starts the workload.
     pub fn begin(&mut self, cx: &mut Cx<'_>) {
-        self.start_refresh(cx, None);
+        if self.discovery != Discovery::Endpoint {
+            self.start_refresh(cx, None);
+        }
         match self.spec.load {
             Load::Open { interval, .. } => {
                 // Start at a random offset, so that identical clients do not all send at the same
@@ -402,6 +424,7 @@ impl App {
     pub(super) fn transmit(&mut self, cx: &mut Cx<'_>, id: LaneId) {
         let deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t);
         let lane = &mut self.lanes[id];
+        lane.node = self.links.get(lane.link).node;
         lane.stage = Activity::Sent;
         lane.serial = lane.serial.wrapping_add(1);
         lane.deadline = deadline;

@@ -1,6 +1,6 @@
 //! How an application finds the master of a deployment that is not a cluster.
 
-use super::library::{LibraryRules, OnFailure, Sharing, Sources};
+use super::library::{LibraryRules, OnBusy, OnFailure, Sharing, Sources};
 use super::sentinel_rules::Question;
 use crate::base::Address;
 use crate::redis::Addr;
@@ -11,21 +11,25 @@ use crate::resp::Value;
 pub enum Discovery {
     /// Asks any node for CLUSTER SLOTS.
     Cluster,
-    /// Asks each server for its ROLE, until one is a master.
+    /// Asks each server for its ROLE, until one is a master. No library does that.
     Replication,
+    /// Asks nobody, because its address follows the master.
+    Endpoint,
     /// Asks the sentinels for the address of the master. Without a library, it then asks that
     /// server for its ROLE.
     Sentinel { group: String, sentinels: Vec<Addr> },
 }
 
 impl Discovery {
-    /// Adapts the rules of a cluster library. Under sentinels, it has rules of its own. Otherwise
-    /// nothing redirects a client, so it has to look for the master after every failure.
+    /// Adapts the rules of a cluster library, which has others for sentinels and for one address.
+    /// Without a library, nothing redirects a client, so it looks for the master after every
+    /// failure.
     pub(super) fn adapt(&self, rules: &mut LibraryRules) {
         if let (Discovery::Sentinel { .. }, Some(own)) = (self, rules.sentinel) {
             rules.sources = own.sources;
             rules.on_failure = own.on_failure;
             rules.retries = own.retries;
+            rules.limits_waiting = own.limits_waiting;
             rules.reconnect_delay = own.reconnect_delay.unwrap_or(rules.reconnect_delay);
             rules.map_timeout = None;
             rules.max_map_age = None;
@@ -33,16 +37,27 @@ impl Discovery {
             return;
         }
         rules.sentinel = None;
-        if *self == Discovery::Cluster {
-            return;
+        match self {
+            Discovery::Cluster => {}
+            Discovery::Endpoint => {
+                let own = rules.standalone;
+                rules.on_failure = own.on_failure;
+                rules.retries = own.retries;
+                rules.limits_waiting = own.limits_waiting;
+                rules.reconnect_delay = own.reconnect_delay.unwrap_or(rules.reconnect_delay);
+                rules.max_map_age = None;
+                if let OnBusy::Pause(_) = rules.on_try_again {
+                    rules.on_try_again = OnBusy::Retry;
+                }
+            }
+            Discovery::Replication | Discovery::Sentinel { .. } => {
+                if rules.retries > 0 {
+                    rules.on_failure = OnFailure::RefreshAndRetry;
+                }
+                rules.sharing = Sharing::Pool;
+                rules.sources = Sources::Configured;
+            }
         }
-        rules.on_failure = match rules.on_failure {
-            _ if rules.retries == 0 => LibraryRules::PLAIN.on_failure,
-            OnFailure::BackOff | OnFailure::BackOffThenRefresh => OnFailure::BackOffThenRefresh,
-            _ => OnFailure::RefreshAndRetry,
-        };
-        rules.sharing = Sharing::Pool;
-        rules.sources = Sources::Configured;
     }
 
     /// Returns the command that asks the node at `addr` where the master is.

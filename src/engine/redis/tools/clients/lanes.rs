@@ -67,6 +67,7 @@ impl Lane {
         match outcome {
             Outcome::Acked => has_waited.then_some(Setback::Waited),
             _ if error == client_error::TOO_FEW_REPLICAS => Some(Setback::Unconfirmed),
+            _ if error.starts_with("READONLY") => Some(Setback::ReadOnly),
             _ if has_waited && error == client_error::TIMEOUT => Some(Setback::Waited),
             Outcome::Unknown if has_waited => Some(Setback::Waited),
             Outcome::Unknown | Outcome::Refused => Some(Setback::Failed),

@@ -4,6 +4,7 @@
 //! release that behaves differently.
 
 use super::sentinel_rules::SentinelRules;
+use super::standalone_rules::StandaloneRules;
 use crate::base::Dur;
 
 /// How a MOVED redirect updates the slot map. The client then resends the command to the redirect's
@@ -147,6 +148,8 @@ pub struct LibraryRules {
     /// Whether NOREPLICAS and MASTERDOWN are treated like TRYAGAIN. Otherwise the command fails.
     pub(crate) retries_refusals: bool,
     pub retries: u32,
+    /// Whether waiting commands fail whenever `retries` attempts to reconnect have failed.
+    pub(crate) limits_waiting: bool,
     pub redirections: u32,
     /// Whether retries and redirections share one budget, so that both limits apply to their sum.
     pub shares_retry_budget: bool,
@@ -160,4 +163,6 @@ pub struct LibraryRules {
     pub needs_map: bool,
     /// How it finds a master through sentinels.
     pub sentinel: Option<SentinelRules>,
+    /// How it behaves if it knows only one address.
+    pub standalone: StandaloneRules,
 }

@@ -39,6 +39,8 @@ pub enum Expected {
 #[derive(Clone, Debug, Default)]
 pub struct Link {
     pub node: Node,
+    /// The node whose commands use it. That differs from `node` after an address has moved.
+    pub pool: Node,
     pub conn: ConnId,
     pub up: bool,
     /// Whether multiple commands are pipelined on this connection. Only a shared connection can be
@@ -128,14 +130,32 @@ impl Links {
 
     /// Makes a shared connection that of another node.
     pub fn move_shared(&mut self, link: LinkId, to: Node) {
-        let from = std::mem::replace(&mut self.get_mut(link).node, to);
+        let from = std::mem::replace(&mut self.get_mut(link).pool, to);
         self.pool(from).shared = None;
         self.pool(to).shared = Some(link);
     }
 
+    /// Lets the commands for each of two nodes use the connections of the other.
+    pub fn swap_pools(&mut self, a: Node, b: Node) {
+        self.pool(a.max(b));
+        self.pools.swap(usize::from(a), usize::from(b));
+        for link in &mut self.links {
+            if link.pool == a {
+                link.pool = b;
+            } else if link.pool == b {
+                link.pool = a;
+            }
+        }
+    }
+
+    /// Returns the node that an established connection of this pool leads to.
+    pub fn peer_of_pool(&self, pool: Node) -> Option<Node> {
+        self.links.iter().find(|link| link.up && link.pool == pool).map(|link| link.node)
+    }
+
     /// Adds a connection that is about to be opened.
     pub fn add(&mut self, node: Node, shared: bool) -> LinkId {
-        let fresh = Link { node, conn: ConnId::NONE, shared, ..Link::default() };
+        let fresh = Link { node, pool: node, conn: ConnId::NONE, shared, ..Link::default() };
         let link = self.free.pop().unwrap_or_else(|| {
             self.links.push(Link::default());
             LinkId(self.links.len() as u32 - 1)
@@ -153,23 +173,22 @@ impl Links {
 
     /// Puts a connection back into its pool, unless it is shared or closed.
     pub fn release(&mut self, link: LinkId) {
-        let Link { node, shared, up, .. } = *self.get(link);
+        let Link { pool, shared, up, .. } = *self.get(link);
         if !shared && up {
-            self.pool(node).idle.push(link);
+            self.pool(pool).idle.push(link);
         }
     }
 
     /// Removes a connection and returns it.
     pub fn remove(&mut self, link: LinkId) -> Link {
-        let node = self.get(link).node;
-        let pool = self.pool(node);
+        let Link { node, shared, .. } = *self.get(link);
+        let pool = self.pool(self.get(link).pool);
         pool.idle.retain(|&idle| idle != link);
         if pool.shared == Some(link) {
             pool.shared = None;
         }
         self.free.push(link);
-        let closed =
-            Link { node, conn: ConnId::NONE, shared: self.get(link).shared, ..Link::default() };
+        let closed = Link { node, pool: node, conn: ConnId::NONE, shared, ..Link::default() };
         std::mem::replace(self.get_mut(link), closed)
     }
 

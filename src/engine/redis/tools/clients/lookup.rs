@@ -3,15 +3,14 @@
 //! A lookup is a refresh of the slot map whose sources are the sentinels. [`SentinelRules`] say
 //! when one starts, and what becomes of the connections to the former master.
 
-use super::Outcome;
 use super::app::{App, Failure, ReadFrom, Wake};
 use super::discovery::{
     Discovery, announced_master, host_and_port, replicas_of_master, usable_address, usable_master,
 };
-use super::lanes::{LaneId, NEVER};
+use super::lanes::NEVER;
 use super::library::Sharing;
 use super::links::{Expected, LinkId};
-use super::sentinel_rules::{Occasion, OnReadOnly, Question, SentinelRules};
+use super::sentinel_rules::{Occasion, Question, SentinelRules};
 use super::topology::Node;
 use crate::base::{Dur, NodeTime};
 use crate::redis::request::request;
@@ -57,11 +56,11 @@ impl App {
     fn group(&self) -> String {
         match &self.discovery {
             Discovery::Sentinel { group, .. } => group.clone(),
-            Discovery::Cluster | Discovery::Replication => String::new(),
+            Discovery::Cluster | Discovery::Replication | Discovery::Endpoint => String::new(),
         }
     }
 
-    fn master(&self) -> Option<Node> {
+    pub(super) fn master(&self) -> Option<Node> {
         self.topology.shard(0).map(|shard| shard.master)
     }
 
@@ -229,25 +228,6 @@ impl App {
         }
     }
 
-    pub(super) fn handle_read_only(
-        &mut self,
-        cx: &mut Cx<'_>,
-        lane: LaneId,
-        policy: OnReadOnly,
-        text: &str,
-    ) {
-        if policy == OnReadOnly::CloseAndRetry {
-            self.drop_link(cx, self.lanes[lane].link);
-        }
-        if policy == OnReadOnly::Fail || !self.consume_retry(lane) {
-            self.finish_command(cx, lane, Outcome::Refused, text);
-        } else if policy == OnReadOnly::LookUpAndRetry {
-            self.reroute_with_new_map(cx, lane);
-        } else {
-            self.back_off(cx, lane);
-        }
-    }
-
     // ---- the shared connection ------------------------------------------------------------------
 
     /// Reopens a connection, after a lookup if the library makes one first.
@@ -262,7 +242,7 @@ impl App {
 
     /// Gives the shared connection this much time to become usable.
     pub(super) fn limit_connecting(&mut self, cx: &mut Cx<'_>, link: LinkId, limit: Option<Dur>) {
-        if self.sentinel_rules().is_none() || !self.links.get(link).shared {
+        if self.discovery == Discovery::Cluster || !self.links.get(link).shared {
             return;
         }
         self.lookup.connect_deadline = limit.map_or(NEVER, |limit| cx.now + limit);
@@ -300,9 +280,7 @@ impl App {
     /// Fails the commands that wait for a connection, if the library has tried long enough.
     pub(super) fn limit_waiting(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let losses = self.links.get(link).attempts + 1;
-        if !self.sentinel_rules().is_some_and(|rules| rules.limits_waiting)
-            || !losses.is_multiple_of(self.spec.rules.retries + 1)
-        {
+        if !self.spec.rules.limits_waiting || !losses.is_multiple_of(self.spec.rules.retries + 1) {
             return;
         }
         for lane in std::mem::take(&mut self.links.get_mut(link).waiting) {

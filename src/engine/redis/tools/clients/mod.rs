@@ -1,12 +1,14 @@
 //! Simulated clients.
 //!
 //! [`app`] is an application with a cluster-aware library, and `library` has the rules of popular
-//! libraries. Under sentinels, `lookup` finds its master by `sentinel_rules`.
+//! libraries. Under sentinels, `lookup` finds its master by `sentinel_rules`. Behind an `endpoint`,
+//! it follows `standalone_rules`.
 //! [`sentinel`] has clients that find their master through sentinels. `probe` models the
 //! simple clients used when recording real clusters. Start with [`AppSpec`], then read `library`.
 
 pub mod app;
 mod discovery;
+mod endpoint;
 pub mod history;
 mod lanes;
 pub mod library;
@@ -20,10 +22,12 @@ pub mod sentinel;
 mod sentinel_rules;
 pub mod session;
 pub mod setter;
+mod standalone_rules;
 pub mod topology;
 mod upkeep;
 pub mod workload;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use self::app::Failure;
@@ -35,6 +39,8 @@ use crate::resp::Value;
 
 pub use app::{App, AppSpec, ReadFrom};
 pub use discovery::Discovery;
+pub(crate) use endpoint::Backends;
+pub use endpoint::Endpoint;
 pub use history::{Counts, History};
 pub use library::LibraryRules;
 
@@ -54,6 +60,13 @@ pub enum ClientSpec {
     Sentinel(Box<sentinel::SentinelClientSpec>),
     /// Real programs connected to the simulation. The session holds any recorded actions to replay.
     Outside(Arc<session::Session>),
+}
+
+impl ClientSpec {
+    /// Returns the address of an application that knows only one.
+    pub fn endpoint(&self) -> Option<Endpoint> {
+        if let ClientSpec::App(app) = self { app.endpoint } else { None }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,6 +109,8 @@ pub struct Client {
     pub changes: Vec<(NodeTime, Answer)>,
     probe: probe::State,
     discovery: Discovery,
+    /// When the application's address moves, and where to.
+    moves: VecDeque<(NodeTime, Backends)>,
     app: Option<Box<App>>,
     running: bool,
     has_begun: bool,
@@ -107,12 +122,17 @@ const SEND: u8 = 0;
 const EXPIRE: u8 = 1;
 /// The `Timer::Tick` that ends pauses.
 const WAKE: u8 = 2;
+/// The `Timer::Tick` that moves an application's address.
+pub(crate) const MOVE: u8 = 3;
 
 impl Client {
     pub fn new(spec: &ClientSpec, shape: &impl ClusterShape) -> Client {
         let mut spec = spec.clone();
-        let discovery = shape.discovery();
+        let mut discovery = shape.discovery();
         if let ClientSpec::App(app) = &mut spec {
+            if app.endpoint.is_some() {
+                discovery = Discovery::Endpoint;
+            }
             discovery.adapt(&mut app.rules);
             if let Discovery::Sentinel { sentinels, .. } = &discovery {
                 app.seeds.clone_from(sentinels);
@@ -128,6 +148,7 @@ impl Client {
             changes: Vec::new(),
             probe: probe::State::new(),
             discovery,
+            moves: VecDeque::new(),
             app: None,
             running: false,
             has_begun: false,
@@ -139,6 +160,23 @@ impl Client {
         self.running = false;
         if let Some(app) = &mut self.app {
             app.stop();
+        }
+    }
+
+    /// Lets the application's address lead to other servers from `at` on. The caller arms [`MOVE`].
+    pub(crate) fn plan_move(&mut self, at: NodeTime, backends: Backends) {
+        self.moves.push_back((at, backends));
+    }
+
+    fn move_endpoint_if_due(&mut self, cx: &mut Cx<'_>) {
+        let Some(app) = &mut self.app else { return };
+        while let Some((at, backends)) = self.moves.front() {
+            if *at > cx.now {
+                cx.arm(Timer::Tick(MOVE), at.since(cx.now));
+                return;
+            }
+            app.move_endpoint(cx, backends);
+            self.moves.pop_front();
         }
     }
 
@@ -180,6 +218,7 @@ impl Client {
         match input {
             Input::Boot(_) if self.starts_at_boot => self.begin(cx),
             Input::Timer(Timer::Tick(SEND)) if !self.has_begun => self.begin(cx),
+            Input::Timer(Timer::Tick(MOVE)) => self.move_endpoint_if_due(cx),
             input => match &mut self.app {
                 Some(app) => handle_app_input(app, cx, input),
                 None => self.handle_probe_input(cx, input),
@@ -193,6 +232,9 @@ impl Client {
         match &self.spec {
             ClientSpec::App(spec) => {
                 let mut app = Box::new(App::new(cx, spec, self.discovery.clone()));
+                if let Some((_, backends)) = self.moves.pop_front() {
+                    app.move_endpoint(cx, &backends);
+                }
                 app.begin(cx);
                 self.app = Some(app);
             }

@@ -5,6 +5,7 @@ use super::library::{
     Sources,
 };
 use super::sentinel_rules::SentinelRules;
+use super::standalone_rules::StandaloneRules;
 use crate::base::Dur;
 
 impl LibraryRules {
@@ -34,6 +35,7 @@ impl LibraryRules {
         on_try_again: OnBusy::Fail,
         retries_refusals: false,
         retries: 0,
+        limits_waiting: false,
         redirections: 16,
         shares_retry_budget: false,
         backoff: Backoff::None,
@@ -42,6 +44,7 @@ impl LibraryRules {
         max_map_age: None,
         needs_map: false,
         sentinel: None,
+        standalone: StandaloneRules::PLAIN,
     };
 
     /// redis-py 5.2.1, `redis/cluster.py`:
@@ -75,6 +78,7 @@ impl LibraryRules {
         needs_map: true,
         timeout_option: "`socket_timeout`",
         sentinel: Some(SentinelRules::REDIS_PY),
+        standalone: StandaloneRules::REDIS_PY,
         ..LibraryRules::PLAIN
     };
 
@@ -100,6 +104,7 @@ impl LibraryRules {
         retries: 10,
         backoff: Backoff::FullJitter { base: Dur::ms(10), max: Dur::secs(1) },
         sources: Sources::FailedLast,
+        standalone: StandaloneRules::REDIS_PY_8,
         ..LibraryRules::REDIS_PY
     };
 
@@ -132,6 +137,7 @@ impl LibraryRules {
         sources: Sources::Configured,
         timeout_option: "`socketTimeout`",
         sentinel: Some(SentinelRules::JEDIS),
+        standalone: StandaloneRules::JEDIS,
         ..LibraryRules::PLAIN
     };
 
@@ -157,6 +163,7 @@ impl LibraryRules {
         sharing: Sharing::Shared,
         timeout_option: "`timeout` of the URI",
         sentinel: Some(SentinelRules::LETTUCE),
+        standalone: StandaloneRules::LETTUCE,
         ..LibraryRules::PLAIN
     };
 
@@ -226,6 +233,7 @@ impl LibraryRules {
         max_map_age: Some(Dur::secs(5)),
         timeout_option: "`timeout`",
         sentinel: Some(SentinelRules::REDISSON),
+        standalone: StandaloneRules::REDISSON,
         ..LibraryRules::PLAIN
     };
 
@@ -258,6 +266,7 @@ impl LibraryRules {
         timeout_option: "`socketTimeout`, not `commandTimeout`",
         timeout_closes_shared: true,
         sentinel: Some(SentinelRules::IOREDIS),
+        standalone: StandaloneRules::IOREDIS,
         ..LibraryRules::PLAIN
     };
 
@@ -287,6 +296,7 @@ impl LibraryRules {
         timeout_option: "`socketTimeout`, with a `reconnectStrategy` that reconnects after it",
         timeout_closes_shared: true,
         sentinel: Some(SentinelRules::NODE_REDIS),
+        standalone: StandaloneRules::NODE_REDIS,
         ..LibraryRules::PLAIN
     };
 
@@ -322,6 +332,7 @@ impl LibraryRules {
         max_map_age: Some(Dur::secs(10)),
         timeout_option: "`ReadTimeout`",
         sentinel: Some(SentinelRules::GO_REDIS),
+        standalone: StandaloneRules::GO_REDIS,
         ..LibraryRules::PLAIN
     };
 

@@ -42,6 +42,7 @@ impl App {
     /// background refresh started less than `min_interval` ago.
     pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, min_interval: Dur) {
         if self.refresh.is_some()
+            || self.discovery == Discovery::Endpoint
             || self.background_refresh_at.is_some_and(|t| cx.now.since(t) < min_interval)
         {
             return;
@@ -61,7 +62,9 @@ impl App {
     /// Asks again for the replicas of a master that listed none. ROLE leaves out a replica until it
     /// is in sync, and outside a cluster no redirect would ever cause a refresh.
     pub(super) fn look_for_replicas(&mut self, cx: &mut Cx<'_>, slot: u16) {
-        if self.discovery == Discovery::Cluster || self.refresh.is_some() {
+        if matches!(self.discovery, Discovery::Cluster | Discovery::Endpoint)
+            || self.refresh.is_some()
+        {
             return;
         }
         let Some(shard) = self.topology.shard(slot) else { return };

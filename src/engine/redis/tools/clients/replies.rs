@@ -7,6 +7,7 @@ use super::history::{LONG_WAIT, Setback};
 use super::lanes::{Activity, Lane, LaneId, NEVER};
 use super::library::{Backoff, OnBusy, OnFailure, OnMoved};
 use super::links::Expected;
+use super::sentinel_rules::OnReadOnly;
 use super::topology::NO_INDEX;
 use super::{Outcome, history, redirect_target};
 use crate::base::Dur;
@@ -99,14 +100,36 @@ impl App {
             }
             // The master has become a replica.
             "READONLY" if self.discovery != Discovery::Cluster => {
-                if let Some(rules) = self.sentinel_rules() {
-                    self.handle_read_only(cx, id, rules.on_read_only, text);
-                    return;
-                }
-                self.refresh_in_background(cx, DEMOTED_REFRESH);
-                self.finish_command(cx, id, Outcome::Refused, text);
+                self.handle_read_only(cx, id, text)
             }
             _ => self.finish_command(cx, id, Outcome::Refused, text),
+        }
+    }
+
+    fn handle_read_only(&mut self, cx: &mut Cx<'_>, id: LaneId, text: &str) {
+        let Some(policy) = self.spec.on_read_only() else {
+            self.refresh_in_background(cx, DEMOTED_REFRESH);
+            self.finish_command(cx, id, Outcome::Refused, text);
+            return;
+        };
+        let link = self.lanes[id].link;
+        let is_shared = self.links.get(link).shared;
+        if policy == OnReadOnly::CloseAndRetry && is_shared {
+            self.break_link(cx, link);
+            // The command waits for the new connection, which costs no retry.
+            if self.spec.rules.retries > 0 {
+                self.route(cx, id);
+                return;
+            }
+        } else if policy == OnReadOnly::CloseAndRetry {
+            self.drop_link(cx, link);
+        }
+        if policy == OnReadOnly::Fail || !self.consume_retry(id) {
+            self.finish_command(cx, id, Outcome::Refused, text);
+        } else if policy == OnReadOnly::LookUpAndRetry {
+            self.reroute_with_new_map(cx, id);
+        } else {
+            self.back_off(cx, id);
         }
     }
 

@@ -83,7 +83,7 @@ pub struct SentinelRules {
 }
 
 pub(super) const SWITCHES: &[&str] = &["SUBSCRIBE", "+switch-master"];
-const KEEP_RECONNECTING: OnFailure = OnFailure::Reconnect { refresh: None };
+pub(super) const KEEP_RECONNECTING: OnFailure = OnFailure::Reconnect { refresh: None };
 
 impl SentinelRules {
     /// `master_for` passes a pool to the client, so the client's default retries do not apply.

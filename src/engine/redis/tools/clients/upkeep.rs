@@ -37,9 +37,10 @@ impl App {
     }
 
     pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
-        let addr = self.addr(self.links.get(link).node);
-        let conn = cx.connect(addr, link.tag());
+        let node = self.links.get(link).pool;
+        let conn = cx.connect(self.addr(node), link.tag());
         let state = self.links.get_mut(link);
+        state.node = node;
         state.conn = conn;
         state.attempts += 1;
         self.limit_connecting(cx, link, self.spec.rules.connect_timeout);
@@ -264,7 +265,9 @@ impl App {
                 self.refresh_if_old(cx);
                 self.route(cx, lane);
             }
-            _ if self.sentinel_rules().is_some() => self.route(cx, lane),
+            _ if self.sentinel_rules().is_some() || self.discovery == Discovery::Endpoint => {
+                self.route(cx, lane)
+            }
             _ => self.send_to(cx, lane, node),
         }
     }

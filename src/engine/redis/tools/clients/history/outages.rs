@@ -14,6 +14,8 @@ pub enum Setback {
     Waited,
     /// WAIT reported too few replicas.
     Unconfirmed,
+    /// Commands went to a replica.
+    ReadOnly,
 }
 
 /// The part of a gap in which a client tried to write, and was not just idle.
@@ -44,7 +46,7 @@ struct Outage {
     struggle: Option<Struggle>,
     last_setback_at: NodeTime,
     /// The part of `struggle` that each [`Setback`] has taken.
-    parts: [Dur; 3],
+    parts: [Dur; 4],
     longest_struggle: Option<Struggle>,
 }
 
@@ -59,9 +61,11 @@ impl Outage {
         // before the last one does not count.
         let to = previous + now.since(began.max(previous));
         self.parts[setback as usize] += to.since(self.struggle.map_or(from, |known| known.to));
-        let [failed, waited, unconfirmed] = self.parts;
+        let [failed, waited, unconfirmed, read_only] = self.parts;
         let setback = if unconfirmed * 3 > to.since(from) {
             Setback::Unconfirmed
+        } else if read_only > waited.max(failed) {
+            Setback::ReadOnly
         } else if waited > failed {
             Setback::Waited
         } else {
