@@ -334,33 +334,6 @@ fn part(record: &Fields) -> Option<Part> {
     }
 }
 
-/// Something unusual in the record of a process.
-enum Oddity {
-    Unconnected,
-    OnlyGreets,
-    Stale { link_down_ms: i64 },
-}
-
-impl Oddity {
-    fn describe(self, addr: &str) -> String {
-        match self {
-            Oddity::Unconnected => tr!(
-                "{addr} is `disconnected`, but not marked as down",
-                "{addr} 处于 `disconnected` 状态，但未被标记为下线"
-            ),
-            Oddity::OnlyGreets => tr!(
-                "{addr} cannot be reached, but says hello, so it runs",
-                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行"
-            ),
-            Oddity::Stale { link_down_ms } => tr!(
-                "{addr} has had no link to its master for {} s, which is too long for a promotion",
-                "{addr} 与主节点断开已有 {} 秒，时间太长，不符合提升的条件",
-                link_down_ms / 1000
-            ),
-        }
-    }
-}
-
 impl Watch {
     fn add_process(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
         let ms = |key: &str| get(record, key).parse::<i64>().ok();
@@ -374,13 +347,23 @@ impl Watch {
             && get(record, "master-link-status") == "err"
             && link_down_ms > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
         if is_unconnected(record) {
-            self.notes.push(Oddity::Unconnected.describe(&addr));
+            self.notes.push(tr!(
+                "{addr} is `disconnected`, but not marked as down",
+                "{addr} 处于 `disconnected` 状态，但未被标记为下线"
+            ));
         }
         if greets {
-            self.notes.push(Oddity::OnlyGreets.describe(&addr));
+            self.notes.push(tr!(
+                "{addr} cannot be reached, but says hello, so it runs",
+                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行"
+            ));
         }
         if stale {
-            self.notes.push(Oddity::Stale { link_down_ms }.describe(&addr));
+            self.notes.push(tr!(
+                "{addr} has had no link to its master for {} s, which is too long for a promotion",
+                "{addr} 与主节点断开已有 {} 秒，时间太长，不符合提升的条件",
+                link_down_ms / 1000
+            ));
         }
         self.processes.push(Process {
             part,

@@ -93,30 +93,6 @@ impl Gap {
     }
 }
 
-/// What the last line of a table looks like. Any number may also be the start of a node id.
-enum LastLine {
-    /// A number that may be a slot which the terminal has wrapped.
-    Slot,
-    Number,
-    PartOfId,
-    Other,
-}
-
-impl LastLine {
-    fn of(text: &str) -> LastLine {
-        // A wrapped `connected` leaves `ed` or `d`, which are hexadecimal digits too.
-        if !text.bytes().all(|b| b.is_ascii_hexdigit()) || "disconnected".ends_with(text) {
-            LastLine::Other
-        } else if text.parse::<u16>().is_ok() {
-            LastLine::Slot
-        } else if text.parse::<u32>().is_ok() {
-            LastLine::Number
-        } else {
-            LastLine::PartOfId
-        }
-    }
-}
-
 /// Checks a reply to CLUSTER NODES. `last` is the last line of the reply, and `open_line` the
 /// number of a line without a line end.
 pub(super) fn in_table(
@@ -132,11 +108,16 @@ pub(super) fn in_table(
     let last_node = table.nodes.last()?;
     let text = text.trim();
     let may_wrap_slots = last_node.master.is_none() && has_all_slots;
-    let ends_in_id = match LastLine::of(text) {
-        LastLine::Slot => is_open && !may_wrap_slots,
-        LastLine::Number => is_open,
-        LastLine::PartOfId => true,
-        LastLine::Other => false,
+    // A wrapped `connected` leaves `ed` or `d`, which are hexadecimal digits too.
+    let is_hexadecimal =
+        text.bytes().all(|b| b.is_ascii_hexdigit()) && !"disconnected".ends_with(text);
+    // Any number may be the start of a node id, but a small one may also be a wrapped slot.
+    let ends_in_id = if !is_hexadecimal {
+        false
+    } else if text.parse::<u16>().is_ok() {
+        is_open && !may_wrap_slots
+    } else {
+        is_open || text.parse::<u32>().is_err()
     };
     let ends_in_slots =
         is_open && last_node.master.is_none() && last_node.epoch > 0 && !has_all_slots;

@@ -254,6 +254,13 @@ impl Deployment {
         let entries = self.nodes.iter().map(|node| node.contact.clone()).collect();
         Directory { entries, ..Directory::default() }.names(&hosts(nodes))
     }
+
+    /// Adds a fact about these nodes, if there are any. `describe` gets their names.
+    pub fn add_fact_about(&mut self, nodes: &[usize], describe: impl FnOnce(&str) -> String) {
+        if !nodes.is_empty() {
+            self.findings.facts.push(describe(&self.names(nodes)));
+        }
+    }
 }
 
 fn is_shared_setting(name: &str) -> bool {

@@ -3,29 +3,23 @@
 use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
-use crate::base::Dur;
+use super::table::roughly;
+use crate::base::tr;
+use crate::support::report::grouped;
 
 pub(super) struct ProcessRow<'a> {
     pub name: &'a str,
-    pub role: ProcessRole,
+    pub role: String,
     /// The node that a replica replicates.
     pub upstream: Option<usize>,
     pub state: ProcessState<'a>,
-    pub seen: Option<SeenState>,
+    /// What the tables or the sentinels show of a process that was not asked.
+    pub seen: Option<String>,
     pub keys: Option<u64>,
-    pub lag: Option<ReplicaLag>,
+    pub lag: Option<String>,
     pub saves: Option<Saves>,
     /// Whether the row stays when the table is shortened.
     pub matters: bool,
-}
-
-#[derive(Clone, Copy)]
-pub(super) enum ProcessRole {
-    Sentinel,
-    Unknown,
-    Replica,
-    WithoutSlots,
-    Master,
 }
 
 #[derive(Clone, Copy)]
@@ -42,25 +36,6 @@ pub(super) enum ProcessState<'a> {
     Paused,
     MaybePaused,
     NewId,
-}
-
-/// What the tables or the sentinels show of a process that was not asked.
-#[derive(Clone, Copy)]
-pub(super) enum SeenState {
-    Replied,
-    Connected,
-    Flagged { flag: &'static str, silent_for: Option<Dur> },
-}
-
-#[derive(Clone, Copy)]
-pub(super) enum ReplicaLag {
-    Syncing,
-    NeverLinked,
-    Bytes(i64),
-    /// It is in sync, but an offset is not known.
-    Unknown,
-    NoLink(Option<Dur>),
-    NoNews(Dur),
 }
 
 #[derive(Clone, Copy)]
@@ -107,22 +82,22 @@ fn row(deployment: &Deployment, i: usize) -> ProcessRow<'_> {
     }
 }
 
-fn role(deployment: &Deployment, node: &ObservedNode) -> ProcessRole {
+fn role(deployment: &Deployment, node: &ObservedNode) -> String {
     let is_replica = match node.field("role") {
         Some(role) => role != "master",
         None if !deployment.is_cluster() => node.master.is_some(),
         None => node.claims.is_empty() && node.peer_view.was_following,
     };
     if node.is_sentinel() {
-        ProcessRole::Sentinel
+        tr!("sentinel", "哨兵")
     } else if node.has_unknown_role() {
-        ProcessRole::Unknown
+        tr!("unknown", "未知")
     } else if is_replica {
-        ProcessRole::Replica
+        tr!("replica", "从节点")
     } else if node.claims.is_empty() && deployment.is_cluster() && !node.is_forgotten() {
-        ProcessRole::WithoutSlots
+        tr!("no slots", "没有槽")
     } else {
-        ProcessRole::Master
+        tr!("master", "主节点")
     }
 }
 
@@ -157,42 +132,52 @@ fn running_state(node: &ObservedNode) -> ProcessState<'_> {
     }
 }
 
-fn seen(deployment: &Deployment, node: &ObservedNode) -> Option<SeenState> {
+fn seen(deployment: &Deployment, node: &ObservedNode) -> Option<String> {
     let view = &node.peer_view;
     if !node.is_running() {
-        Some(SeenState::Flagged { flag: view.flag?, silent_for: view.silent_for })
+        let flag = view.flag?;
+        Some(match view.silent_for {
+            Some(time) => tr!("{flag}, silent for {}", "{flag}，已有 {} 没有回复", roughly(time)),
+            None => flag.into(),
+        })
     } else if !state(node).is_well() {
         None
     } else if node.is_witness {
-        Some(SeenState::Replied)
+        Some(tr!("replied", "已回复"))
     } else if let Some(flag) = view.flag
         && !deployment.is_cluster()
     {
-        Some(SeenState::Flagged { flag, silent_for: None })
+        Some(flag.into())
     } else {
-        view.is_connected.then_some(SeenState::Connected)
+        view.is_connected.then(|| tr!("connected", "已连接"))
     }
 }
 
-fn lag(deployment: &Deployment, replica: usize) -> Option<ReplicaLag> {
+fn lag(deployment: &Deployment, replica: usize) -> Option<String> {
     let node = &deployment.nodes[replica];
     if node.field("role") != Some("slave") {
         None
     } else if node.is_syncing() {
-        Some(ReplicaLag::Syncing)
+        Some(tr!("syncing", "正在同步"))
     } else if node.has_restarted() {
-        Some(ReplicaLag::NeverLinked)
+        Some(tr!("never linked", "从未连上"))
     } else if deployment.is_in_sync(replica) {
         let master =
             deployment.followed(replica).and_then(|master| deployment.nodes[master].offset());
         Some(match (master, node.offset()) {
-            (Some(ahead), Some(own)) => ReplicaLag::Bytes(ahead.saturating_sub(own).max(0)),
-            _ => ReplicaLag::Unknown,
+            (Some(ahead), Some(own)) => {
+                let bytes = ahead.saturating_sub(own).max(0);
+                format!("{} B", grouped(bytes))
+            }
+            _ => "?".into(),
         })
     } else if node.is_link_down() {
-        Some(ReplicaLag::NoLink(node.time_apart()))
+        Some(match node.time_apart() {
+            Some(time) => tr!("no link for {}", "已断开 {}", roughly(time)),
+            None => tr!("no link", "已断开"),
+        })
     } else {
-        node.time_apart().map(ReplicaLag::NoNews)
+        node.time_apart().map(|time| tr!("no news for {}", "{} 没有消息", roughly(time)))
     }
 }
 

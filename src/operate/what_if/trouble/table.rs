@@ -1,7 +1,7 @@
 //! The table of the processes that matter.
 
 use super::deployment::Deployment;
-use super::process::{ProcessRole, ProcessRow, ProcessState, ReplicaLag, Saves, SeenState, rows};
+use super::process::{ProcessRow, ProcessState, Saves, rows};
 use crate::base::{Dur, tr};
 use crate::support::report::{Cell, Column, Report, Table, Tone, grouped};
 
@@ -25,14 +25,14 @@ pub(super) struct ProcessJson {
 
 pub(super) fn json(deployment: &Deployment) -> Vec<ProcessJson> {
     let processes = rows(deployment).into_iter().map(|row| ProcessJson {
-        behind: row.lag.map(lag_text).unwrap_or_default(),
+        behind: row.lag.unwrap_or_default(),
         keys: row.keys,
         name: row.name.into(),
         persistence: row.saves.map(saves_text).unwrap_or_default(),
-        role: role_text(row.role),
+        role: row.role,
         state: state_text(row.state),
         upstream: row.upstream.map(|master| deployment.names(&[master])),
-        seen: row.seen.map(seen_text),
+        seen: row.seen,
     });
     processes.collect()
 }
@@ -73,16 +73,16 @@ fn table(deployment: &Deployment, rows: &[ProcessRow<'_>]) -> Table {
                 let master = deployment.names(&[master]);
                 tr!("replica of {master}", "{master} 的从节点")
             }
-            _ => role_text(row.role),
+            _ => row.role.clone(),
         };
         let tone = if row.state.is_well() { Tone::Plain } else { Tone::Bad };
-        let state = row.seen.map_or_else(|| state_text(row.state), seen_text);
+        let state = row.seen.clone().unwrap_or_else(|| state_text(row.state));
         let mut cells = vec![row.name.into(), role.into(), Cell::new(tone, state)];
         if has_keys {
             cells.push(row.keys.map(grouped).unwrap_or_default().into());
         }
         if has_lag {
-            cells.push(row.lag.map(lag_text).unwrap_or_default().into());
+            cells.push(row.lag.clone().unwrap_or_default().into());
         }
         if has_saves {
             cells.push(row.saves.map(saves_text).unwrap_or_default().into());
@@ -90,16 +90,6 @@ fn table(deployment: &Deployment, rows: &[ProcessRow<'_>]) -> Table {
         table.row(cells);
     }
     table
-}
-
-fn role_text(role: ProcessRole) -> String {
-    match role {
-        ProcessRole::Sentinel => tr!("sentinel", "哨兵"),
-        ProcessRole::Unknown => tr!("unknown", "未知"),
-        ProcessRole::Replica => tr!("replica", "从节点"),
-        ProcessRole::WithoutSlots => tr!("no slots", "没有槽"),
-        ProcessRole::Master => tr!("master", "主节点"),
-    }
 }
 
 fn state_text(state: ProcessState<'_>) -> String {
@@ -115,29 +105,6 @@ fn state_text(state: ProcessState<'_>) -> String {
         ProcessState::Paused => tr!("paused", "已暂停"),
         ProcessState::MaybePaused => tr!("paused?", "疑似暂停"),
         ProcessState::NewId => tr!("new id", "新 ID"),
-    }
-}
-
-fn seen_text(seen: SeenState) -> String {
-    match seen {
-        SeenState::Replied => tr!("replied", "已回复"),
-        SeenState::Connected => tr!("connected", "已连接"),
-        SeenState::Flagged { flag, silent_for: None } => flag.into(),
-        SeenState::Flagged { flag, silent_for: Some(time) } => {
-            tr!("{flag}, silent for {}", "{flag}，已有 {} 没有回复", roughly(time))
-        }
-    }
-}
-
-fn lag_text(lag: ReplicaLag) -> String {
-    match lag {
-        ReplicaLag::Syncing => tr!("syncing", "正在同步"),
-        ReplicaLag::NeverLinked => tr!("never linked", "从未连上"),
-        ReplicaLag::Bytes(bytes) => format!("{} B", grouped(bytes)),
-        ReplicaLag::Unknown => "?".into(),
-        ReplicaLag::NoLink(Some(time)) => tr!("no link for {}", "已断开 {}", roughly(time)),
-        ReplicaLag::NoLink(None) => tr!("no link", "已断开"),
-        ReplicaLag::NoNews(time) => tr!("no news for {}", "{} 没有消息", roughly(time)),
     }
 }
 

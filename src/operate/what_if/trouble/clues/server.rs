@@ -15,32 +15,6 @@ const NEVER_LINKED_SECONDS: i64 = 1_000_000_000;
 /// A replica acknowledges once a second.
 const LONG_LAG_SECONDS: i64 = 10;
 
-/// The worst that a reply to CLUSTER INFO shows.
-enum ClusterTrouble {
-    Alone,
-    NoMessages,
-    FailedSlots(i64),
-    SuspectedSlots(i64),
-    UnownedSlots(i64),
-    Down,
-}
-
-/// Why a replica is not connected to its master.
-enum LinkTrouble {
-    FullSync,
-    DownFor(Dur),
-    NeverUp,
-    Down,
-}
-
-/// What a master shows of its replicas.
-enum ReplicaTrouble {
-    NoneConnected,
-    FullSync(Address),
-    SilentFor(Address, Dur),
-    NothingAcknowledged(Address),
-}
-
 pub(super) fn clues(witness: &Witness) -> Vec<String> {
     let info = &witness.fields;
     let name = match (&witness.address, info.get("role").map(String::as_str)) {
@@ -50,9 +24,9 @@ pub(super) fn clues(witness: &Witness) -> Vec<String> {
         (None, None) => tr!("this process", "这个进程"),
     };
     let mut clues = Vec::from_iter(refusal(&name, info));
-    clues.extend(cluster_trouble(info).map(|trouble| trouble.describe(&name)));
-    clues.extend(link_trouble(info).map(|trouble| trouble.describe(&name, info)));
-    clues.extend(replica_trouble(info).into_iter().map(|trouble| trouble.describe(&name)));
+    clues.extend(cluster_trouble(&name, info));
+    clues.extend(link_trouble(&name, info));
+    clues.extend(replica_trouble(&name, info));
     clues
 }
 
@@ -64,49 +38,86 @@ fn refusal(name: &str, info: &Fields) -> Option<String> {
     Some(joined(&fact, &cure_of_symptom(symptom).unwrap_or_default()))
 }
 
-fn cluster_trouble(info: &Fields) -> Option<ClusterTrouble> {
+/// Describes the worst that a reply to CLUSTER INFO shows.
+fn cluster_trouble(name: &str, info: &Fields) -> Option<String> {
     let failed = number(info, "cluster_slots_fail").unwrap_or(0);
     let suspected = number(info, "cluster_slots_pfail").unwrap_or(0);
     // The reply may have lost its first lines.
     let served = number(info, "cluster_slots_ok");
     let sum = served.map(|served| served.saturating_add(failed).saturating_add(suspected));
     let assigned = number(info, "cluster_slots_assigned").or(sum)?;
-    Some(if assigned == 0 && has_value(info, "cluster_known_nodes", "1") {
-        ClusterTrouble::Alone
-    } else if has_value(info, "cluster_stats_messages_received", "0") && suspected > 0 {
-        ClusterTrouble::NoMessages
+    if assigned == 0 && has_value(info, "cluster_known_nodes", "1") {
+        return Some(sentence(&tr!(
+            "{name} knows no other node and has no slots. It has never joined a \
+             cluster, or it has lost its nodes.conf",
+            "{name} 不认识其他节点，也没有槽。它要么从未加入集群，要么丢失了 nodes.conf"
+        )));
+    }
+    let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
+    let fact = if has_value(info, "cluster_stats_messages_received", "0") && suspected > 0 {
+        tr!(
+            "{name} has heard from no other node since it started. Their addresses have \
+             changed, or the bus port is blocked",
+            "{name} 启动以来没有收到任何其他节点的消息。要么它们的地址变了，要么总线端口不通"
+        )
     } else if failed > 0 {
-        ClusterTrouble::FailedSlots(failed)
+        tr!("the masters of {} are marked as failed", "{}的主节点被标记为故障", slots(failed))
     } else if suspected > 0 {
-        ClusterTrouble::SuspectedSlots(suspected)
+        let slots = slots(suspected);
+        tr!("{name} cannot reach the masters of {slots}", "{name} 连不上 {slots}的主节点")
     } else if assigned < i64::from(SLOTS) {
-        ClusterTrouble::UnownedSlots(i64::from(SLOTS).saturating_sub(assigned))
+        let slots = slots(i64::from(SLOTS).saturating_sub(assigned));
+        tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
     } else if has_value(info, "cluster_state", "fail") {
-        ClusterTrouble::Down
+        tr!("{name} considers the cluster down", "{name} 认为集群已下线")
     } else {
         return None;
-    })
+    };
+    Some(joined(&fact, &tr!("CLUSTER NODES shows the details.", "详情请看 CLUSTER NODES。")))
 }
 
-fn link_trouble(info: &Fields) -> Option<LinkTrouble> {
+/// Says why a replica is not connected to its master.
+fn link_trouble(name: &str, info: &Fields) -> Option<String> {
     if !has_value(info, "master_link_status", "down") {
         return None;
     }
+    let parts = ["master_host", "master_port"].map(|field| info.get(field).cloned());
+    let master = Vec::from_iter(parts.into_iter().flatten()).join(":");
     if has_value(info, "master_sync_in_progress", "1") {
-        return Some(LinkTrouble::FullSync);
+        let fact = tr!("{name} is in a full sync with {master}", "{name} 正在与 {master} 全量同步");
+        return Some(joined(&fact, &if_sync_repeats()));
     }
-    Some(match number(info, "master_link_down_since_seconds") {
+    let fact = match number(info, "master_link_down_since_seconds") {
         Some(seconds @ 0..NEVER_LINKED_SECONDS) => {
-            LinkTrouble::DownFor(Dur::secs(seconds.unsigned_abs()))
+            let time = Dur::secs(seconds.unsigned_abs());
+            tr!(
+                "{name} has had no link to its master {master} for {}",
+                "{name} 与主节点 {master} 的连接已断开 {}",
+                roughly(time)
+            )
         }
-        Some(_) => LinkTrouble::NeverUp,
-        None => LinkTrouble::Down,
-    })
+        Some(_) => tr!(
+            "{name} has had no link to its master {master} since it started",
+            "{name} 启动以来一直没有连上它的主节点 {master}"
+        ),
+        None => tr!("{name} has no link to its master {master}", "{name} 没有连上主节点 {master}"),
+    };
+    let look = tr!(
+        "Its log says why, and `slotscope ingest LOG` reads it.",
+        "原因在它的日志里，可以用 `slotscope ingest LOG` 读取。"
+    );
+    Some(joined(&fact, &look))
 }
 
-fn replica_trouble(info: &Fields) -> Vec<ReplicaTrouble> {
+/// Describes what a master shows of its replicas.
+fn replica_trouble(name: &str, info: &Fields) -> Vec<String> {
     if has_value(info, "role", "master") && has_value(info, "connected_slaves", "0") {
-        return vec![ReplicaTrouble::NoneConnected];
+        let fact = tr!("no replica is connected to {name}", "没有从节点连着{name}");
+        let look = tr!(
+            "If it should have one, look at INFO and the log of that replica.",
+            "如果它本该有从节点，请查看那个从节点的 INFO 和日志。"
+        );
+        return vec![joined(&fact, &look)];
     }
     let mut found = Vec::new();
     let lines = numbered(info, "slave");
@@ -116,117 +127,23 @@ fn replica_trouble(info: &Fields) -> Vec<ReplicaTrouble> {
         let Some(replica) = Address::of_record(&line) else { continue };
         let lag = number(&line, "lag").unwrap_or(0);
         if line.get("state").is_some_and(|state| state != "online") {
-            found.push(ReplicaTrouble::FullSync(replica));
+            let fact = tr!("{replica} is in a full sync", "{replica} 正在进行全量同步");
+            found.push(joined(&fact, &if_sync_repeats()));
         } else if lag >= LONG_LAG_SECONDS {
-            let time = Dur::secs(lag.min(NEVER_LINKED_SECONDS).unsigned_abs());
-            found.push(ReplicaTrouble::SilentFor(replica, time));
+            let time = roughly(Dur::secs(lag.min(NEVER_LINKED_SECONDS).unsigned_abs()));
+            found.push(sentence(&tr!(
+                "{replica} has acknowledged nothing for {time}. It is loading, blocked or cut off",
+                "{replica} 已有 {time} 没有确认任何数据。它可能在加载数据、被阻塞，或者被隔离了"
+            )));
         } else if has_writes && number(&line, "offset") == Some(0) {
-            found.push(ReplicaTrouble::NothingAcknowledged(replica));
+            let fact = tr!(
+                "{replica} is online, but has acknowledged no write yet",
+                "{replica} 已上线，但还没有确认任何写入"
+            );
+            found.push(joined(&fact, &if_sync_repeats()));
         }
     }
     found
-}
-
-impl ClusterTrouble {
-    fn describe(self, name: &str) -> String {
-        let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
-        let fact = match self {
-            ClusterTrouble::Alone => {
-                return sentence(&tr!(
-                    "{name} knows no other node and has no slots. It has never joined a \
-                     cluster, or it has lost its nodes.conf",
-                    "{name} 不认识其他节点，也没有槽。它要么从未加入集群，要么丢失了 nodes.conf"
-                ));
-            }
-            ClusterTrouble::NoMessages => tr!(
-                "{name} has heard from no other node since it started. Their addresses have \
-                 changed, or the bus port is blocked",
-                "{name} 启动以来没有收到任何其他节点的消息。要么它们的地址变了，要么总线端口不通"
-            ),
-            ClusterTrouble::FailedSlots(failed) => tr!(
-                "the masters of {} are marked as failed",
-                "{}的主节点被标记为故障",
-                slots(failed)
-            ),
-            ClusterTrouble::SuspectedSlots(count) => {
-                let slots = slots(count);
-                tr!("{name} cannot reach the masters of {slots}", "{name} 连不上 {slots}的主节点")
-            }
-            ClusterTrouble::UnownedSlots(count) => {
-                let slots = slots(count);
-                tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
-            }
-            ClusterTrouble::Down => {
-                tr!("{name} considers the cluster down", "{name} 认为集群已下线")
-            }
-        };
-        joined(&fact, &tr!("CLUSTER NODES shows the details.", "详情请看 CLUSTER NODES。"))
-    }
-}
-
-impl LinkTrouble {
-    fn describe(self, name: &str, info: &Fields) -> String {
-        let parts = ["master_host", "master_port"].map(|field| info.get(field).cloned());
-        let master = Vec::from_iter(parts.into_iter().flatten()).join(":");
-        let fact = match self {
-            LinkTrouble::FullSync => {
-                tr!("{name} is in a full sync with {master}", "{name} 正在与 {master} 全量同步")
-            }
-            LinkTrouble::DownFor(time) => tr!(
-                "{name} has had no link to its master {master} for {}",
-                "{name} 与主节点 {master} 的连接已断开 {}",
-                roughly(time)
-            ),
-            LinkTrouble::NeverUp => tr!(
-                "{name} has had no link to its master {master} since it started",
-                "{name} 启动以来一直没有连上它的主节点 {master}"
-            ),
-            LinkTrouble::Down => {
-                tr!("{name} has no link to its master {master}", "{name} 没有连上主节点 {master}")
-            }
-        };
-        if matches!(self, LinkTrouble::FullSync) {
-            return joined(&fact, &if_sync_repeats());
-        }
-        let look = tr!(
-            "Its log says why, and `slotscope ingest LOG` reads it.",
-            "原因在它的日志里，可以用 `slotscope ingest LOG` 读取。"
-        );
-        joined(&fact, &look)
-    }
-}
-
-impl ReplicaTrouble {
-    fn describe(self, name: &str) -> String {
-        match self {
-            ReplicaTrouble::NoneConnected => {
-                let fact = tr!("no replica is connected to {name}", "没有从节点连着{name}");
-                let look = tr!(
-                    "If it should have one, look at INFO and the log of that replica.",
-                    "如果它本该有从节点，请查看那个从节点的 INFO 和日志。"
-                );
-                joined(&fact, &look)
-            }
-            ReplicaTrouble::FullSync(replica) => {
-                let fact = tr!("{replica} is in a full sync", "{replica} 正在进行全量同步");
-                joined(&fact, &if_sync_repeats())
-            }
-            ReplicaTrouble::SilentFor(replica, time) => {
-                let time = roughly(time);
-                sentence(&tr!(
-                    "{replica} has acknowledged nothing for {time}. It is loading, blocked or cut off",
-                    "{replica} 已有 {time} 没有确认任何数据。它可能在加载数据、被阻塞，或者被隔离了"
-                ))
-            }
-            ReplicaTrouble::NothingAcknowledged(replica) => {
-                let fact = tr!(
-                    "{replica} is online, but has acknowledged no write yet",
-                    "{replica} 已上线，但还没有确认任何写入"
-                );
-                joined(&fact, &if_sync_repeats())
-            }
-        }
-    }
 }
 
 fn joined(fact: &str, look: &str) -> String {

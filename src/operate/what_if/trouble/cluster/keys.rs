@@ -1,14 +1,15 @@
 //! Finds the keys that are on another node than the owner of their slot.
 
-use super::facts::{ClusterFact, NodeFact};
 use super::roster::ClusterRoster;
 use super::shards::{ShardLayout, UnaccountedKeys};
 use super::tables::slots_of;
+use crate::base::tr;
 use crate::operate::what_if::evidence::{Witness, count_field, counted_keys};
 use crate::operate::what_if::trouble::deployment::Deployment;
 use crate::operate::what_if::trouble::node::ObservedNode;
 use crate::redis_output::{OpenSlot, subfields};
 use crate::slot::{SLOTS, SlotSet};
+use crate::support::report::counted;
 
 pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     let lacks_counts = |node: &ObservedNode| {
@@ -30,7 +31,12 @@ fn add_other_databases(deployment: &mut Deployment) {
     let holders = deployment.indices_where(|node| node.fields.keys().any(is_other));
     if !holders.is_empty() && !deployment.doubts.slots.is_empty() {
         deployment.doubts.hides_keys = true;
-        NodeFact::KeysInOtherDatabases.add_to(deployment, &holders);
+        deployment.add_fact_about(&holders, |names| {
+            tr!(
+                "the keys of {names} outside database 0 may be in these slots too",
+                "{names} 在 0 号以外的数据库里也有键，它们可能同样位于这些槽中"
+            )
+        });
     }
 }
 
@@ -53,7 +59,12 @@ fn add_dead_ends(deployment: &mut Deployment, roster: &ClusterRoster<'_>) {
         }
     }
     let sources = deployment.indices_where(|node| !node.faults.dead_ends.is_empty());
-    NodeFact::BrokenMigration.add_to(deployment, &sources);
+    deployment.add_fact_about(&sources, |names| {
+        tr!(
+            "new keys of an open slot on {names} are sent to a node that does not take them",
+            "{names} 把迁移中的槽的新键转给了不接收它们的节点"
+        )
+    });
 }
 
 /// Finds the migrations of which both ends are silent, by the keys on the target's replicas.
@@ -70,7 +81,12 @@ fn add_strays(deployment: &mut Deployment) {
             foreign.iter().any(|slot| node.keys_in(slot).is_none());
         if !strays.without(&deployment.doubts.slots).is_empty() {
             deployment.doubts.slots.insert_all(&strays);
-            ClusterFact::InterruptedMigration { replica, slots: strays.len() }.add_to(deployment);
+            let name = deployment.names(&[replica]);
+            let slots = counted(strays.len(), "slot", "个槽");
+            deployment.findings.facts.push(tr!(
+                "{name} has keys in {slots} of another shard, so a migration was interrupted",
+                "{name} 上有其他分片的 {slots}里的键，说明有迁移被中断了"
+            ));
         }
     }
 }
@@ -86,7 +102,12 @@ fn add_hidden_keys(deployment: &mut Deployment, shards: &ShardLayout) {
             deployment.nodes[node].faults.stray_keys = count;
             continue;
         }
-        ClusterFact::UnservedKeys { node, count }.add_to(deployment);
+        let name = deployment.names(&[node]);
+        let keys = counted(count, "key", "个键");
+        deployment.findings.facts.push(tr!(
+            "{name} has {keys} in slots that it does not serve",
+            "{name} 上有 {keys}位于它不负责的槽中"
+        ));
         deployment.doubts.hides_keys |= !is_explained;
     }
 }

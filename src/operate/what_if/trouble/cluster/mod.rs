@@ -1,6 +1,5 @@
 //! Reads the state of a cluster from the tables of its nodes.
 
-mod facts;
 mod keys;
 mod members;
 mod node;
@@ -14,13 +13,13 @@ use super::Assumptions;
 use super::deployment::{Citation, Deployment};
 use super::node::{ObservedNode, Presence};
 use super::takeover::is_stuck;
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::operate::what_if::evidence::{Evidence, SlotClaims};
 use crate::redis::bus::failover::is_too_old;
 use crate::redis_output::{NodeFlags, NodeLine};
 use crate::slot::SLOTS;
+use crate::support::report::counted;
 use crate::world::plan::Formation;
-use facts::{Caveat, ClusterFact, NodeFact, UnlistedSign};
 use roster::ClusterRoster;
 use shards::ShardLayout;
 pub(super) use tables::slots_of;
@@ -42,9 +41,7 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Dep
     }
     if shards.claims.slots.is_empty() {
         let mut deployment = Deployment::new(nodes, Formation::None);
-        let has_met = roster.tables.views.iter().any(|view| view.table.nodes.len() > 1);
-        let fact = if has_met { ClusterFact::MetWithoutSlots } else { ClusterFact::NeverCreated };
-        fact.add_to(&mut deployment);
+        deployment.findings.facts.push(describe_unformed(&roster));
         return deployment;
     }
     let mut deployment = Deployment::new(nodes, shards.formation());
@@ -69,6 +66,25 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Dep
     deployment
 }
 
+/// Says how to go on with nodes of which none has a slot.
+fn describe_unformed(roster: &ClusterRoster<'_>) -> String {
+    let has_met = roster.tables.views.iter().any(|view| view.table.nodes.len() > 1);
+    if has_met {
+        tr!(
+            "no slot is assigned, but the nodes know each other, so `redis-cli --cluster \
+             create` would refuse them. Use CLUSTER ADDSLOTSRANGE and CLUSTER REPLICATE",
+            "没有分配任何槽，但各节点已经互相认识，所以 `redis-cli --cluster create` 会拒绝它们。\
+             请使用 CLUSTER ADDSLOTSRANGE 和 CLUSTER REPLICATE"
+        )
+    } else {
+        tr!(
+            "no slot is assigned: `redis-cli --cluster create` makes a cluster of three \
+             or more nodes",
+            "没有分配任何槽：用 `redis-cli --cluster create` 可以把三个或更多节点组成集群"
+        )
+    }
+}
+
 /// Says what it may mean that no table has a whole range of slots.
 fn add_gaps(deployment: &mut Deployment, shards: &ShardLayout, evidence: &Evidence) {
     let holds_keys = |node: &ObservedNode| {
@@ -78,13 +94,17 @@ fn add_gaps(deployment: &mut Deployment, shards: &ShardLayout, evidence: &Eviden
         && !deployment.nodes.iter().any(holds_keys)
         && shards.unaccounted_keys.is_empty()
     {
-        Caveat::UnlistedOwner.add_to(deployment);
+        deployment.findings.caveats.push(tr!(
+            "a master that is not listed may have had these slots, and their keys",
+            "这些槽和其中的键，可能原本属于一个没有列出的主节点"
+        ));
     }
     if deployment.is_cut_short && evidence.gap.is_none() {
-        Caveat::IncompleteText.add_to(deployment);
+        let caveat = tr!("the text may lack lines of the reply", "文本可能缺少回复中的某些行");
+        deployment.findings.caveats.push(caveat);
     }
     if shards.has_gap && deployment.nodes.len() == 1 {
-        ClusterFact::OnlyOneNode.add_to(deployment);
+        deployment.findings.facts.push(tr!("no other node is listed", "没有列出其他节点"));
     }
 }
 
@@ -95,7 +115,14 @@ fn add_leftovers(deployment: &mut Deployment) {
         || !deployment.absences().is_empty()
     {
         let leftovers = deployment.indices_where(|node| node.presence == Presence::Gone);
-        NodeFact::Leftover.add_to(deployment, &leftovers);
+        deployment.add_fact_about(&leftovers, |names| {
+            tr!(
+                "the tables still list {names}, but no node has such an id. That breaks some \
+                 clients, and CLUSTER FORGET removes it",
+                "节点表里还留着 {names}，但已经没有节点使用这样的 ID。\
+                 这会让一些客户端出错，可以用 CLUSTER FORGET 删除"
+            )
+        });
     }
 }
 
@@ -107,14 +134,22 @@ fn add_bus_ports(deployment: &mut Deployment, roster: &ClusterRoster<'_>) {
         && (!deployment.findings.facts.is_empty() || deployment.nodes.len() == 1)
     {
         let port = if line.cport > 0 { line.cport } else { line.usual_bus_port() };
-        ClusterFact::UnfinishedHandshake { host: &line.ip, port }.add_to(deployment);
+        let host = &line.ip;
+        deployment.findings.facts.push(tr!(
+            "the handshake with {host} on bus port {port} has not finished",
+            "与 {host} 在总线端口 {port} 上的握手还没有完成"
+        ));
     }
     let lines = || roster.tables.all_lines().filter(|line| line.cport > 0);
     let is_usual = |line: &NodeLine| line.cport == line.usual_bus_port();
     if let Some(line) = lines().find(|line| is_flagged(line) && !is_usual(line))
         && lines().any(is_usual)
     {
-        ClusterFact::UnusualBusPort(line).add_to(deployment);
+        let NodeLine { ip, port, cport, .. } = line;
+        deployment.findings.facts.push(tr!(
+            "{ip}:{port} has the unusual bus port {cport}",
+            "{ip}:{port} 的总线端口是 {cport}，与通常的不同"
+        ));
     }
 }
 
@@ -145,20 +180,35 @@ fn add_signs_of_others(deployment: &mut Deployment, evidence: &Evidence) {
     let replaced =
         deployment.indices_where(|node| node.faults.is_emptied && node.contact.id.is_none());
     if !replaced.is_empty() {
-        UnlistedSign::AddressTaken(replaced).add_to(deployment);
+        let names = deployment.names(&replaced);
+        deployment.findings.signs_of_others.push(tr!(
+            "another node answers at the address of {names}, which has lost its nodes.conf or has \
+             moved. If it came back empty, its replicas may have copied that",
+            "{names} 的地址上是另一个节点在应答：它要么丢了 nodes.conf，要么换了地址。\
+             如果它是以空数据重启的，从节点可能已经照搬了空数据"
+        ));
     }
     let moved = deployment.indices_where(|node| node.faults.has_moved);
     let silent =
         deployment.indices_where(|node| !node.is_running() && node.presence != Presence::Gone);
     if !moved.is_empty() && !silent.is_empty() {
-        UnlistedSign::MayHaveMoved { moved, silent }.add_to(deployment);
+        let moved = deployment.names(&moved);
+        let silent = deployment.names(&silent);
+        deployment.findings.signs_of_others.push(tr!(
+            "the address of {moved} has changed, so {silent} may run at new addresses too",
+            "{moved} 的地址变了，所以 {silent} 也可能在新的地址上运行"
+        ));
     }
     for master in deployment.masters() {
         let Some(replies) = deployment.nodes[master].replies else { continue };
         let connected = evidence.witnesses[replies].connected_replicas().len();
         let listed = deployment.replicas(master).len();
         if connected > listed && deployment.is_troubled(master) {
-            UnlistedSign::MoreReplicas { master, connected, listed }.add_to(deployment);
+            let name = deployment.names(&[master]);
+            deployment.findings.signs_of_others.push(tr!(
+                "{connected} replicas are connected to {name}, but the tables list only {listed}",
+                "有 {connected} 个从节点连着 {name}，节点表里却只有 {listed} 个"
+            ));
         }
     }
 }
@@ -229,8 +279,13 @@ fn add_stale_tables(deployment: &mut Deployment, roster: &ClusterRoster) {
                 && let Some(failed) = roster.find(line.name)
                 && !deployment.nodes[failed].heads_shard()
             {
-                ClusterFact::StaleTable { master, failed, slots: count_slots(line) }
-                    .add_to(deployment);
+                let master = deployment.names(&[master]);
+                let failed = deployment.names(&[failed]);
+                let slots = counted(count_slots(line), "slot", "个槽");
+                deployment.findings.facts.push(tr!(
+                    "the table of {master} still gives {slots} to the failed node {failed}",
+                    "{master} 的节点表仍把 {slots}分给已故障的 {failed}"
+                ));
             }
         }
     }
@@ -241,14 +296,23 @@ fn add_facts(deployment: &mut Deployment, roster: &ClusterRoster) {
         // The facts so far follow from this one.
         deployment.findings.facts.clear();
         let witnesses = deployment.indices_where(|node| node.is_witness);
-        NodeFact::ReachesNobody.add_to(deployment, &witnesses);
+        deployment.add_fact_about(&witnesses, |names| {
+            tr!("{names} reaches no other node", "{names} 连不上任何其他节点")
+        });
     }
     add_emptied_nodes(deployment);
     let moved = deployment.indices_where(|node| node.faults.has_moved);
-    NodeFact::KnownByOldAddress.add_to(deployment, &moved);
+    deployment.add_fact_about(&moved, |names| {
+        tr!("the other nodes have an old address of {names}", "其他节点记录的是 {names} 的旧地址")
+    });
     let orphans =
         Vec::from_iter(roster.unlisted().iter().flat_map(|&master| deployment.replicas(master)));
-    NodeFact::FollowedUnlistedMaster.add_to(deployment, &orphans);
+    deployment.add_fact_about(&orphans, |names| {
+        tr!(
+            "{names} followed a master that is not listed, and may have the only copy of its data",
+            "{names} 跟随的主节点不在节点表中，它们可能存有唯一的一份数据"
+        )
+    });
 }
 
 fn add_emptied_nodes(deployment: &mut Deployment) {
@@ -257,12 +321,31 @@ fn add_emptied_nodes(deployment: &mut Deployment) {
         let replicas = deployment.replicas(master);
         let is_empty = |&replica: &usize| deployment.nodes[replica].keys() == Some(0);
         if !replicas.is_empty() && replicas.iter().all(is_empty) {
-            ClusterFact::DataGone { master, replicas }.add_to(deployment);
+            let master = deployment.names(&[master]);
+            let replicas = deployment.names(&replicas);
+            deployment.findings.facts.push(tr!(
+                "{master} came back empty, and there are no keys on {replicas} either, so the data \
+                 of this shard is gone. It takes a backup to restore it",
+                "{master} 重启后没有数据，{replicas} 上也没有任何键，所以这个分片的数据已经丢失，\
+                 只能从备份恢复"
+            ));
         }
     }
     let renamed =
         deployment.indices_where(|node| node.faults.is_emptied && node.contact.id.is_some());
-    NodeFact::CameBackAsNew.add_to(deployment, &renamed);
+    deployment.add_fact_about(&renamed, |names| {
+        tr!(
+            "{names} came back as a new node, without data",
+            "{names} 以新节点的身份回来了，没有数据"
+        )
+    });
     masters.retain(|&master| deployment.nodes[master].contact.id.is_none());
-    NodeFact::LostAddress.add_to(deployment, &masters);
+    deployment.add_fact_about(&masters, |names| {
+        tr!(
+            "the master {names} has no address (`noaddr`): a node with another id answered \
+             there, as after the loss of nodes.conf",
+            "主节点 {names} 没有地址（`noaddr`）：在原地址上回复的是另一个 ID 的节点，\
+             比如 nodes.conf 丢失之后"
+        )
+    });
 }

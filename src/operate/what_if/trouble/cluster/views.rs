@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use super::facts::{ClusterFact, NodeFact};
 use super::roster::ClusterRoster;
 use super::shards::ShardLayout;
 use super::tables::{TableView, slots_of};
@@ -39,7 +38,12 @@ pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shard
 fn add_promotions(deployment: &mut Deployment, shards: &ShardLayout) {
     for &promoted in &shards.claims.promoted {
         deployment.replay.consequences.push(deployment.command(promoted, TAKEOVER));
-        ClusterFact::MissedFailover { promoted }.add_to(deployment);
+        let new = deployment.names(&[promoted]);
+        let old = deployment.names(deployment.nodes[promoted].master.as_slice());
+        deployment.findings.facts.push(tr!(
+            "{old} claims slots that {new} has with a higher epoch",
+            "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
+        ));
     }
 }
 
@@ -115,7 +119,10 @@ fn add_slot_views(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shard
     if !free.is_empty() {
         deployment.findings.facts.push(describe_unowned(deployment, roster, free));
     } else if has_disagreement {
-        ClusterFact::OwnersDisputed.add_to(deployment);
+        deployment.findings.facts.push(tr!(
+            "the nodes disagree about the owners of slots",
+            "各节点对槽的归属看法不一致"
+        ));
     }
 }
 
@@ -282,7 +289,12 @@ fn add_unknown_masters(deployment: &mut Deployment, roster: &ClusterRoster<'_>) 
     let mut replicas = deployment.indices_where(ObservedNode::is_running);
     replicas.retain(|&node| roster.lines(node).any(|(_, line)| lacks_master(line)));
     if deployment.findings.facts.is_empty() {
-        NodeFact::ListedWithoutMaster.add_to(deployment, &replicas);
+        deployment.add_fact_about(&replicas, |names| {
+            tr!(
+                "a table has no master for {names}, as after CLUSTER FORGET",
+                "有的节点表里没有 {names} 的主节点，执行 CLUSTER FORGET 之后就会这样"
+            )
+        });
     }
 }
 

@@ -1,6 +1,5 @@
 //! Reads the state of a master, its replicas and its sentinels from their replies.
 
-mod facts;
 mod node;
 pub(super) mod record;
 mod roles;
@@ -15,10 +14,9 @@ use super::deployment::{Citation, Deployment};
 use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::Symptom;
 use super::takeover::is_stuck;
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::operate::what_if::evidence::{Address, Evidence, Fields};
 use crate::world::plan::Formation;
-use facts::{GroupFact, add_fact};
 use record::{gets_replies, has_flag, is_rejected, is_replica, number, time};
 pub(super) use roster::MASTER;
 use roster::{SentinelReplies, SentinelRoster};
@@ -52,7 +50,9 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Opt
     roles::add(&mut deployment, &roster);
     add_resets(&mut deployment, &roster);
     let tilted = deployment.indices_where(|node| node.field("sentinel_tilt") == Some("1"));
-    add_fact(&mut deployment, GroupFact::Tilt, &tilted);
+    deployment.add_fact_about(&tilted, |names| {
+        tr!("TILT mode keeps {names} from acting", "{names} 处于 TILT 模式，不会采取任何行动")
+    });
     unlisted::add(&mut deployment, &roster);
     Some(deployment)
 }
@@ -73,7 +73,9 @@ fn add_running_failover(deployment: &mut Deployment, roster: &SentinelRoster<'_>
     if let Some(server) = (0..roster.server_count).find(is_promoted)
         && roster.views.iter().all(|view| roster.named_by(view) != Some(server))
     {
-        add_fact(deployment, GroupFact::FailoverUnderWay, &[server]);
+        deployment.add_fact_about(&[server], |names| {
+            tr!("a failover to {names} is under way", "正在向 {names} 进行故障转移")
+        });
         deployment.wait_for(SETTLED);
     }
 }
@@ -103,7 +105,14 @@ fn add_shared_ids(deployment: &mut Deployment) {
         }
     }
     if sharing.iter().filter(|&&sentinel| deployment.nodes[sentinel].is_running()).count() > 1 {
-        add_fact(deployment, GroupFact::SharedId, &sharing);
+        deployment.add_fact_about(&sharing, |names| {
+            tr!(
+                "{names} have the same `myid`, as if sentinel.conf had been copied, so they \
+                 do not know each other. Remove that line, and restart them one after the other",
+                "{names} 的 `myid` 相同（复制 sentinel.conf 就会这样），所以互不认识。\
+                 请删掉这一行，再逐个重启它们"
+            )
+        });
     }
 }
 
@@ -219,19 +228,43 @@ fn time_to_mark_down(
 
 fn add_denials(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let idle = deployment.indices_where(|node| node.faults.lacks_the_master);
-    add_fact(deployment, GroupFact::NotMonitoring, &idle);
+    deployment.add_fact_about(&idle, |names| {
+        tr!(
+            "the master is not monitored by {names}, as after SENTINEL REMOVE",
+            "{names} 没有监控这个主节点，执行 SENTINEL REMOVE 之后就会这样"
+        )
+    });
     // A server that cannot save replies to PING with MISCONF, which is a fact of its own.
     if !deployment.nodes.iter().any(ObservedNode::has_disk_error) {
         let sentinels =
             deployment.indices_where(|node| node.faults.is_rejecting && node.is_sentinel());
-        add_fact(deployment, GroupFact::RejectedByServers, &sentinels);
+        deployment.add_fact_about(&sentinels, |names| {
+            tr!(
+                "the servers reply to {names} with an error, as with a wrong auth-pass or in \
+                 protected mode",
+                "服务器对 {names} 回复的是错误，auth-pass 不对或开启了保护模式时就会这样"
+            )
+        });
         let servers =
             deployment.indices_where(|node| node.faults.is_rejecting && !node.is_sentinel());
-        add_fact(deployment, GroupFact::RejectingSentinels, &servers);
+        deployment.add_fact_about(&servers, |names| {
+            tr!(
+                "the sentinels get an error from {names}, as with a wrong auth-pass or in \
+                 protected mode",
+                "哨兵从 {names} 收到的是错误回复，auth-pass 不对或开启了保护模式时就会这样"
+            )
+        });
     }
     let mut denying = deployment.indices_where(|node| node.is_running() && !node.is_sentinel());
     denying.retain(|&server| roster.records(server).any(|(_, record)| denies_hello(record)));
-    add_fact(deployment, GroupFact::DenyingHello, &denying);
+    deployment.add_fact_about(&denying, |names| {
+        tr!(
+            "{names} stay `disconnected` despite replies to PING, as when an ACL denies the \
+             channel __sentinel__:hello. Sentinels do not promote such a replica",
+            "{names} 能回复 PING，却一直是 `disconnected`，ACL 禁止 __sentinel__:hello 频道时就会\
+             这样。哨兵不会提升这样的从节点"
+        )
+    });
 }
 
 /// A sentinel that gets its PONG, but has no connection for Pub/Sub, was refused the channel.
@@ -269,7 +302,9 @@ fn add_resets(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
             forgetful.push(sentinel);
         }
     }
-    add_fact(deployment, GroupFact::MissingProcesses, &forgetful);
+    deployment.add_fact_about(&forgetful, |names| {
+        tr!("not all processes are known to {names}", "{names} 不认识全部进程")
+    });
 }
 
 /// Returns whether the text has all records of the list in which a process would be.

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::facts::{GroupFact, add_fact};
 use super::record::is_replica;
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{PASSWORD, SETTLED, followed};
+use crate::base::tr;
 use crate::operate::what_if::trouble::deployment::Deployment;
 use crate::operate::what_if::trouble::node::PORT;
 use crate::world::plan::Action;
@@ -48,7 +48,9 @@ fn add_named_masters(deployment: &mut Deployment, roster: &SentinelRoster<'_>) -
         }
     }
     if masters.len() > 1 {
-        add_fact(deployment, GroupFact::DifferentMasters, &Vec::from_iter(masters));
+        deployment.add_fact_about(&Vec::from_iter(masters), |names| {
+            tr!("the sentinels name different masters: {names}", "各哨兵指向不同的主节点：{names}")
+        });
     }
     named
 }
@@ -114,16 +116,29 @@ fn add_second_master(deployment: &mut Deployment, roster: &SentinelRoster<'_>, s
     } else {
         deployment.replay.consequences.push(promotion);
     }
-    add_fact(deployment, GroupFact::SecondMaster, &[server]);
+    deployment.add_fact_about(&[server], |names| {
+        tr!(
+            "{names} runs as a master, but the sentinels name another one",
+            "{names} 以主节点身份运行，哨兵认定的却是另一个"
+        )
+    });
 }
 
 fn add_stray_replica(deployment: &mut Deployment, server: usize, upstream: Option<usize>) {
     let Some(upstream) = upstream else {
-        add_fact(deployment, GroupFact::MonitoredReplica, &[server]);
+        deployment.add_fact_about(&[server], |names| {
+            tr!(
+                "the monitored master {names} runs as a replica. Its INFO names its own master",
+                "被监控的主节点 {names} 实际是从节点，它的 INFO 里有真正的主节点"
+            )
+        });
         return;
     };
     if !deployment.is_chained(server) {
-        add_fact(deployment, GroupFact::Follows(upstream), &[server]);
+        let master = deployment.names(&[upstream]);
+        deployment.add_fact_about(&[server], |names| {
+            tr!("{names} follows {master}", "{names} 跟随 {master}")
+        });
     }
     let line = format!("REPLICAOF {} {PORT}", deployment.nodes[upstream].spec.address());
     deployment.send_last(server, &line);
