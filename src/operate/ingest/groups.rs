@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::group_faults::{GroupFault, may_be_master, named_by, unreachable_master};
+use super::group_faults::{may_be_master, named_by, unreachable_master};
 use super::group_views::GroupViews;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
@@ -11,6 +11,7 @@ use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
 use super::views::{LoggedView, ViewedPeer, down_addresses};
 use crate::analysis::explain::gate::Gate;
 use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
+use crate::base::{listed, tr};
 use crate::trace::HostId;
 
 pub(super) struct GroupJudge<'a> {
@@ -123,9 +124,12 @@ impl<'a> GroupJudge<'a> {
         let server = self.server_at(address)?;
         let name = self.servers.name(server.host);
         if server.run.is_replica {
-            let fault = GroupFault::MasterIsReplica { server: name };
+            let text = tr!(
+                "The sentinels name {name} as the master, but it is a replica.",
+                "哨兵认为 {name} 是主节点，但它是从节点。"
+            );
             let line = server.role_line.as_ref()?;
-            return Some(fault.problem(Harm::Outage, line).at(Gate::Suspicion));
+            return Some(LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion));
         }
         let line = self.servers.exit_evidence(server)?;
         let is_refused = self.servers.get(line.host).is_some_and(|replica| {
@@ -135,8 +139,11 @@ impl<'a> GroupJudge<'a> {
         if line.host != server.host && !is_refused {
             return None;
         }
-        let fault = GroupFault::UnnoticedExit { server: name };
-        let mut problem = fault.problem(Harm::Outage, line).at(Gate::Suspicion);
+        let text = tr!(
+            "{name} is not running, but a sentinel still considers it up.",
+            "{name} 没有在运行，但仍有哨兵认为它在线。"
+        );
+        let mut problem = LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion);
         problem.details = self.idle_sentences();
         problem.is_master_down = true;
         problem.down_master = Some(server.host);
@@ -156,9 +163,15 @@ impl<'a> GroupJudge<'a> {
             views.iter().all(|view| view.sentinels.values().any(|peer| peer.down.is_some()));
         let is_certain = are_apart || views.iter().all(|view| view.has_its_first_master);
         let harm = if is_certain { Harm::TwoMasters } else { Harm::Doubt };
-        let fault =
-            GroupFault::TwoMasters { group: self.name, addresses: named.keys().copied().collect() };
-        let mut problem = fault.problem(harm, line).at(Gate::Clients);
+        let group = self.name;
+        let addresses = Vec::from_iter(named.keys().copied());
+        let text = tr!(
+            "The sentinels name {} different masters for {group}: {}.",
+            "各哨兵给出了 {} 个不同的 {group} 主节点：{}。",
+            addresses.len(),
+            listed(&addresses)
+        );
+        let mut problem = LogProblem::new(harm, text, line).at(Gate::Clients);
         for (address, sentinels) in named {
             let who = self.servers.listed(sentinels.iter().map(|(host, _)| *host));
             problem.details.push(named_by(address, &who));
@@ -181,15 +194,18 @@ impl<'a> GroupJudge<'a> {
             if view.announced_master() != master
                 && let Some(line) = &view.last
             {
-                let fault = GroupFault::NamesOtherMaster {
-                    sentinel: name,
-                    other: view.announced_master(),
-                    master,
-                };
-                verdict.problems.push(fault.problem(harm, line).at(Gate::Clients));
+                let other = view.announced_master();
+                let text = tr!(
+                    "{name} names {other} as the master, not {master}.",
+                    "{name} 认为主节点是 {other}，而不是 {master}。"
+                );
+                verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Clients));
             } else if let Some(line) = view.announced_master_down() {
-                let fault = GroupFault::LoneSuspicion { sentinel: name };
-                verdict.problems.push(fault.problem(harm, line).at(Gate::Agreement));
+                let text = tr!(
+                    "{name} considers the master down, but not all sentinels do.",
+                    "{name} 认为主节点已下线，但并非所有哨兵都这样认为。"
+                );
+                verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Agreement));
             }
         }
     }
@@ -199,8 +215,8 @@ impl<'a> GroupJudge<'a> {
         let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
         if let Some(line) = tilts.first() {
             let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
-            let fault = GroupFault::Tilt;
-            let mut problem = fault.problem(harm, line).at(Gate::Suspicion);
+            let text = tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。");
+            let mut problem = LogProblem::new(harm, text, line).at(Gate::Suspicion);
             problem.details = self.idle_sentences();
             verdict.problems.push(problem);
         }
@@ -253,11 +269,15 @@ impl<'a> GroupJudge<'a> {
                 if let Some(line) = &peer.down {
                     verdict.problems.push(unreachable_master(&peer.address, line));
                 }
-            } else if server.is_none_or(|server| server.run.is_replica) {
-                let fault = GroupFault::UnreachableReplica { address: &peer.address };
-                verdict
-                    .problems
-                    .extend(peer.down.as_ref().map(|it| fault.problem(Harm::Replica, it)));
+            } else if server.is_none_or(|server| server.run.is_replica)
+                && let Some(line) = &peer.down
+            {
+                let address = &peer.address;
+                let text = tr!(
+                    "The sentinels consider the replica {address} down.",
+                    "哨兵认为从节点 {address} 已下线。"
+                );
+                verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
             }
         }
     }
@@ -294,8 +314,11 @@ impl<'a> GroupJudge<'a> {
                 && self.views.former_masters.contains(other)
                 && let Some(line) = &server.role_line
             {
-                let fault = GroupFault::FollowsOldMaster { replica: name, other, master };
-                verdict.problems.push(fault.problem(Harm::Replica, line));
+                let text = tr!(
+                    "{name} follows {other}, not {master}.",
+                    "{name} 跟随的是 {other}，而不是 {master}。"
+                );
+                verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
             }
             verdict.health.has_synced_replica |= server.run.link.synced().is_some();
         }
@@ -306,7 +329,13 @@ impl<'a> GroupJudge<'a> {
         let (_, view) = supporters.iter().max_by_key(|(_, view)| view.reached_sentinels())?;
         let line = view.sentinels.values().find_map(|peer| peer.down.as_ref())?;
         let addresses = down_addresses(view.sentinels.values());
-        let mut problem = GroupFault::UnreachableSentinels(addresses).problem(Harm::Risk, line);
+        let who = listed(&addresses);
+        let text = if addresses.len() == 1 {
+            tr!("The sentinel at {who} is considered down.", "位于 {who} 的哨兵被判定为下线。")
+        } else {
+            tr!("The sentinels at {who} are considered down.", "位于 {who} 的哨兵被判定为下线。")
+        };
+        let mut problem = LogProblem::new(Harm::Risk, text, line);
         let lost = LostMaster {
             by_sentinels: true,
             votes: self.views.votes(view),

@@ -18,10 +18,41 @@ pub(super) fn not_a_log(log: &impl Source, first: Option<&SkippedLine>) -> Error
         return file.refusal().at(log.name()).with_help(help);
     }
     let number = first.map_or(1, |line| line.number);
-    let error = first.map_or(Resemblance::None, |line| Resemblance::of(&line.text)).error();
+    let error = first
+        .and_then(|line| incomplete_log_line(&line.text))
+        .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
     let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
     let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
     error.at(format!("{}:{number}", log.name())).with_help(help)
+}
+
+/// Returns the error for a line that cannot be parsed, if it resembles the line of a server.
+fn incomplete_log_line(line: &str) -> Option<Error> {
+    let message = line.trim_start_matches(['#', '*', ' ']);
+    if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
+        return Some(error!(
+            "these are Sentinel events without times: pass the lines as the sentinel logged them",
+            "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
+        ));
+    }
+    if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
+        return Some(error!(
+            "these are messages of a server without times: pass the lines as it logged them",
+            "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
+        ));
+    }
+    let words: Vec<&str> = line.split_ascii_whitespace().collect();
+    let parts = LineParts::of(&words);
+    // The marks of the other levels are common in any text.
+    let has_rare_mark = words.iter().any(|word| matches!(*word, "*" | "#"));
+    if parts.has_process || parts.has_time && has_rare_mark {
+        let missing = Bilingual::new(|| parts.describe_missing());
+        return Some(error!(
+            "this is a line of a Redis log without {missing}",
+            "这一行像是 Redis 的日志，但缺少{missing}"
+        ));
+    }
+    None
 }
 
 /// Returns enough of a text to tell what kind of file it is.
@@ -36,62 +67,12 @@ fn beginning_of(log: &impl Source) -> String {
     text
 }
 
-/// How a line that cannot be parsed resembles the line of a server.
-enum Resemblance {
-    None,
-    BareSentinelEvent,
-    BareServerMessage,
-    Incomplete(LineParts),
-}
-
 /// The parts that a line has before its message.
 struct LineParts {
     has_process: bool,
     has_date: bool,
     has_time: bool,
     has_level: bool,
-}
-
-impl Resemblance {
-    fn of(line: &str) -> Resemblance {
-        let message = line.trim_start_matches(['#', '*', ' ']);
-        if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
-            return Resemblance::BareSentinelEvent;
-        }
-        if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
-            return Resemblance::BareServerMessage;
-        }
-        let words: Vec<&str> = line.split_ascii_whitespace().collect();
-        let parts = LineParts::of(&words);
-        // The marks of the other levels are common in any text.
-        let has_rare_mark = words.iter().any(|word| matches!(*word, "*" | "#"));
-        if parts.has_process || parts.has_time && has_rare_mark {
-            Resemblance::Incomplete(parts)
-        } else {
-            Resemblance::None
-        }
-    }
-
-    fn error(self) -> Error {
-        match self {
-            Resemblance::None => error!("this is not a Redis log", "这不是 Redis 的日志"),
-            Resemblance::BareSentinelEvent => error!(
-                "these are Sentinel events without times: pass the lines as the sentinel logged them",
-                "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
-            ),
-            Resemblance::BareServerMessage => error!(
-                "these are messages of a server without times: pass the lines as it logged them",
-                "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
-            ),
-            Resemblance::Incomplete(parts) => {
-                let missing = Bilingual::new(|| parts.describe_missing());
-                error!(
-                    "this is a line of a Redis log without {missing}",
-                    "这一行像是 Redis 的日志，但缺少{missing}"
-                )
-            }
-        }
-    }
 }
 
 impl LineParts {

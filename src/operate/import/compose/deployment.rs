@@ -129,16 +129,24 @@ pub(super) fn choose<'a>(
     let used: BTreeSet<&str> = chosen.processes().map(|p| &*p.container.service.name).collect();
     let others = unused_services(all.iter().map(|process| process.container), &used);
     if !others.is_empty() {
+        let services = abbreviated_names(&others);
         let omitted = if has_choice {
-            OmittedServices::OtherDeployments
+            tr!(
+                "The servers of {services}. --service selects another deployment.",
+                "{services} 中的服务器。可以用 --service 选择另一个部署。"
+            )
         } else {
-            OmittedServices::LoneServers
+            tr!("The servers of {services}.", "{services} 中的服务器。")
         };
-        remarks.leave_out(omitted.describe(&others));
+        remarks.leave_out(omitted);
     }
     let unknown = unused_services(containers.iter().filter(|it| it.runs_unknown_program()), &used);
     if !unknown.is_empty() {
-        remarks.leave_out(OmittedServices::UnknownPrograms.describe(&unknown));
+        let services = abbreviated_names(&unknown);
+        remarks.leave_out(tr!(
+            "What {services} would do. No server was found there.",
+            "{services} 会做的事，其中没有找到服务器。"
+        ));
     }
     Ok(chosen)
 }
@@ -152,27 +160,4 @@ fn unused_services<'a>(
     names.retain(|name| !used.contains(name));
     names.dedup();
     names
-}
-
-enum OmittedServices {
-    OtherDeployments,
-    LoneServers,
-    UnknownPrograms,
-}
-
-impl OmittedServices {
-    fn describe(self, services: &[&str]) -> String {
-        let services = abbreviated_names(services);
-        match self {
-            Self::OtherDeployments => tr!(
-                "The servers of {services}. --service selects another deployment.",
-                "{services} 中的服务器。可以用 --service 选择另一个部署。"
-            ),
-            Self::LoneServers => tr!("The servers of {services}.", "{services} 中的服务器。"),
-            Self::UnknownPrograms => tr!(
-                "What {services} would do. No server was found there.",
-                "{services} 会做的事，其中没有找到服务器。"
-            ),
-        }
-    }
 }

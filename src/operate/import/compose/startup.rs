@@ -9,7 +9,7 @@ use super::server::{ConfigLine, ServerConfig};
 use crate::base::tr;
 use crate::params::sentinel::is_subdirective;
 use crate::params::{ConfError, any_directive, parse_conf, parse_sentinel_conf, strange_to};
-use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
+use crate::redis::{access::RENAME_COMMAND, renamed::Renamed};
 use crate::resp::quote_if_needed;
 use crate::scenario::draft::Remarks;
 use crate::support::report::{abbreviated_names, reported_by};
@@ -30,7 +30,7 @@ pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
                 container.is_uncertain || server.is_incomplete || !container.image.is_known();
             let certainty = if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
             let mut reasons = parse_errors(container, server);
-            reasons.extend(failures(container, server).iter().map(StartFailure::describe));
+            reasons.extend(failures(container, server));
             for reason in reasons {
                 found.entry((certainty, reason)).or_default().push(&container.service.name);
             }
@@ -54,41 +54,17 @@ pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
     }
 }
 
-/// A reason for which a server would not start, although its configuration may parse.
-enum StartFailure<'a> {
-    UnknownDirective {
-        version: Version,
-        name: &'a str,
-        why: String,
-    },
-    /// Has the message of Redis.
-    BadRename(&'static str),
-    NoSentinelFile,
-}
-
-impl StartFailure<'_> {
-    fn describe(&self) -> String {
-        match self {
-            StartFailure::UnknownDirective { version, name, why } => tr!(
-                "{version} does not know `{name}`: {why}.",
-                "{version} 不认识 `{name}`：{why}。"
-            ),
-            StartFailure::BadRename(message) => reported_by("Redis", message),
-            StartFailure::NoSentinelFile => tr!(
-                "A sentinel needs a configuration file, in which it saves its state.",
-                "哨兵需要一个配置文件来保存状态。"
-            ),
-        }
-    }
-}
-
-fn failures<'a>(container: &Container<'_>, server: &'a ServerConfig) -> Vec<StartFailure<'a>> {
+/// Returns the reasons for which a server would not start, although its configuration may parse.
+fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
     let mut failures = Vec::new();
     let ImageVersion { version, is_named } = container.image.version();
     let mut renamed = Renamed::default();
     for ConfigLine { name, arguments } in &server.lines {
         if is_named && let Some(why) = strange_to(version.release(), name) {
-            failures.push(StartFailure::UnknownDirective { version, name, why });
+            failures.push(tr!(
+                "{version} does not know `{name}`: {why}.",
+                "{version} 不认识 `{name}`：{why}。"
+            ));
         }
         if name == RENAME_COMMAND
             && let [old, new] = arguments.as_slice()
@@ -96,11 +72,14 @@ fn failures<'a>(container: &Container<'_>, server: &'a ServerConfig) -> Vec<Star
             && !is_unknown(new)
             && let Err(message) = renamed.rename(old, new)
         {
-            failures.push(StartFailure::BadRename(message));
+            failures.push(reported_by("Redis", message));
         }
     }
     if server.is_sentinel && !server.has_file && !container.image.writes_sentinel_conf() {
-        failures.push(StartFailure::NoSentinelFile);
+        failures.push(tr!(
+            "A sentinel needs a configuration file, in which it saves its state.",
+            "哨兵需要一个配置文件来保存状态。"
+        ));
     }
     failures
 }

@@ -1,21 +1,22 @@
 //! The verdict for a cluster. Logs do not mention slots, so a shard is a master together with the
 //! nodes that replaced it.
 //!
-//! `history` finds the shards, `marks` and `nodes` the state of each node, and `findings` words it.
+//! `history` finds the shards, and `marks` and `nodes` the state of each node.
 
-mod findings;
 mod history;
 mod marks;
 mod nodes;
 
 use std::collections::BTreeSet;
 
+use super::lost_master::heir;
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
-use super::verdict::{Harm, LogVerdict, Quote, SignsOfHealth, latest};
+use super::verdict::{Harm, LogProblem, LogVerdict, Quote, SignsOfHealth, latest};
 use crate::analysis::explain::gate::Gate;
+use crate::analysis::explain::obstacle::LostMaster;
+use crate::base::tr;
 use crate::trace::HostId;
-use findings::{FailStates, LoggedNodeFault};
 use history::LoggedShard;
 use nodes::FinalNodes;
 
@@ -39,7 +40,12 @@ pub(super) fn judge(
         judge.judge_shard(shard);
     }
     for (&host, line) in &nodes.disputed {
-        judge.report(host, LoggedNodeFault::DisputedFail(line));
+        let name = servers.name(host);
+        let text = tr!(
+            "{name} is marked FAIL, but the logs of its replicas show no failure.",
+            "{name} 被标记为 FAIL，但其从节点的日志没有显示任何故障。"
+        );
+        judge.verdict.problems.push(LogProblem::new(Harm::Doubt, text, line));
     }
     judge.judge_elections();
     judge.judge_states();
@@ -76,10 +82,15 @@ impl<'a> ClusterJudge<'a> {
                 self.judge_master(host, winner);
             } else if serving.contains(&host) {
                 self.report_not_stepped_down(host);
-            } else if let Some(fault) = self.nodes.absence(host) {
-                self.report(host, fault);
+            } else if let Some(problem) = self.nodes.absence(host) {
+                self.verdict.problems.push(problem);
             } else if let Some(line) = self.nodes.downtime_evidence(host) {
-                self.report(host, LoggedNodeFault::NotRejoined(line));
+                let name = self.servers.name(host);
+                let text = tr!(
+                    "{name} was replaced, but has not become a replica.",
+                    "{name} 已被接替，但还没有成为从节点。"
+                );
+                self.verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
             }
         }
     }
@@ -106,12 +117,13 @@ impl<'a> ClusterJudge<'a> {
         let Some(node) = self.servers.get(host) else { return };
         let state_line = node.run.state.as_ref().map(|state| &state.line);
         if let Some(line) = state_line.or(node.role_line.as_ref()) {
-            self.report(host, LoggedNodeFault::NotSteppedDown(line));
+            let name = self.servers.name(host);
+            let text = tr!(
+                "{name} was replaced, but its log does not show that it stepped down.",
+                "{name} 已被接替，但它的日志没有显示它已退位。"
+            );
+            self.verdict.problems.push(LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients));
         }
-    }
-
-    fn report(&mut self, host: HostId, fault: LoggedNodeFault<'_>) {
-        self.verdict.problems.push(fault.problem(host, self.servers));
     }
 
     /// Adds the replicas that try to replace a master whose failure is not in the logs.
@@ -121,7 +133,14 @@ impl<'a> ClusterJudge<'a> {
                 && replica.cluster.marks.is_empty()
                 && !replica.says_ok()
             {
-                self.report(replica.host, LoggedNodeFault::UnexplainedElection(election));
+                let name = self.servers.name(replica.host);
+                let text =
+                    tr!("{name} tries to replace its master.", "{name} 正在尝试接替它的主节点。");
+                let heir = self.servers.get(replica.host).map(|it| heir(it, self.servers));
+                let lost = LostMaster { replicas: Vec::from_iter(heir), ..LostMaster::default() };
+                let problem = LogProblem::new(Harm::Outage, text, &election.line).at(election.gate);
+                let problem = LogProblem { is_master_down: true, ..problem.with_reasons(&lost) };
+                self.verdict.problems.push(problem);
             }
         }
     }
@@ -132,14 +151,14 @@ impl<'a> ClusterJudge<'a> {
             self.nodes.witnesses.iter().filter_map(|n| n.says_fail()).collect();
         let healthy = self.nodes.witnesses.iter().filter(|node| node.says_ok()).count();
         if self.verdict.writes().standing().is_none()
-            && let Some(states) = self.fail_states(&failing, healthy)
+            && let Some(problem) = self.fail_states(&failing, healthy)
         {
-            self.verdict.problems.push(states.problem(self.servers));
+            self.verdict.problems.push(problem);
         }
     }
 
     /// Assesses the nodes that report `failing` states, while `healthy` ones do not.
-    fn fail_states(&self, failing: &[&'a Quote], healthy: usize) -> Option<FailStates<'a>> {
+    fn fail_states(&self, failing: &[&'a Quote], healthy: usize) -> Option<LogProblem> {
         let first = *failing.iter().min_by_key(|line| line.clock)?;
         // Without the log of a replica, a master that refuses writes may have been replaced.
         let refusing = failing.iter().copied().find(|line| {
@@ -149,23 +168,28 @@ impl<'a> ClusterJudge<'a> {
         let is_everywhere = healthy == 0 && failing.len() > 1;
         let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
         let gate = (self.lost.is_empty() && harm == Harm::Outage).then_some(Gate::Agreement);
-        let hosts = failing.iter().map(|line| line.host).collect();
-        Some(FailStates { hosts, harm, gate, evidence: refusing.unwrap_or(first) })
+        let who = self.servers.listed(failing.iter().map(|line| line.host));
+        let text = match failing.len() {
+            1 => tr!("{who} reports cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
+            2..=4 => tr!("{who} report cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
+            n => tr!("{n} nodes report cluster_state:fail.", "{n} 个节点报告 cluster_state:fail。"),
+        };
+        Some(LogProblem { gate, ..LogProblem::new(harm, text, refusing.unwrap_or(first)) })
     }
 
     fn judge_replicas(&mut self) {
         for node in self.servers.all().filter(|node| node.cluster.has_no_slots) {
-            if let Some(fault) = self.nodes.absence(node.host) {
-                self.report(node.host, fault);
+            if let Some(problem) = self.nodes.absence(node.host) {
+                self.verdict.problems.push(problem);
             } else if let Some(problem) = node.link_problem(self.servers.name(node.host)) {
                 self.verdict.problems.push(problem);
-            } else if let Some(fault) = self.without_working_master(node) {
-                self.report(node.host, fault);
+            } else if let Some(problem) = self.without_working_master(node) {
+                self.verdict.problems.push(problem);
             }
         }
     }
 
-    fn without_working_master(&self, node: &'a LoggedProcess) -> Option<LoggedNodeFault<'a>> {
+    fn without_working_master(&self, node: &'a LoggedProcess) -> Option<LogProblem> {
         let line = node.role_line.as_ref()?;
         let master = self.servers.master_of(node);
         let follows_idle_node = master.is_some_and(|master| {
@@ -175,7 +199,10 @@ impl<'a> ClusterJudge<'a> {
             return None;
         }
         let loss = master.and_then(|master| self.nodes.loss_evidence(master));
-        Some(LoggedNodeFault::NoWorkingMaster(loss.unwrap_or(line)))
+        let name = self.servers.name(node.host);
+        let text =
+            tr!("{name} does not follow a working master.", "{name} 没有跟随正常工作的主节点。");
+        Some(LogProblem::new(Harm::Replica, text, loss.unwrap_or(line)))
     }
 
     fn signs_of_health(&self) -> SignsOfHealth {

@@ -1,10 +1,12 @@
 //! The state of each node of a cluster when the logs end.
 
-use super::findings::LoggedNodeFault;
 use super::history::FailoverHistory;
 use super::marks::{FailedNodes, failed_nodes, is_disputed};
+use crate::base::tr;
+use crate::operate::ingest::process::LoggedProcess;
+use crate::operate::ingest::servers::{LoggedServers, stopped};
+use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
 use crate::operate::ingest::{causes::node_of, link::MasterLink, lost_master::LoggedLoss};
-use crate::operate::ingest::{process::LoggedProcess, servers::LoggedServers, verdict::Quote};
 use crate::trace::HostId;
 
 pub(super) struct FinalNodes<'a> {
@@ -52,18 +54,23 @@ impl<'a> FinalNodes<'a> {
         self.witnesses.iter().any(is_still_refused).then_some(line)
     }
 
-    /// Returns the fault of a node that has exited or is marked FAIL.
-    pub fn absence(&self, host: HostId) -> Option<LoggedNodeFault<'a>> {
+    /// Returns the problem of a node that has exited or is marked FAIL.
+    pub fn absence(&self, host: HostId) -> Option<LogProblem> {
         let node = self.servers.get(host);
         if let Some(line) = node.and_then(|node| node.run.exit.as_ref()) {
-            return Some(LoggedNodeFault::Exited(line));
+            return Some(stopped(self.servers.name(host), line));
         }
         let marked = *self.failed.get(&host)?;
-        if node.is_some_and(|node| node.run.is_isolated) {
-            Some(LoggedNodeFault::CutOff(marked))
+        let name = self.servers.name(host);
+        let text = if node.is_some_and(|node| node.run.is_isolated) {
+            tr!(
+                "{name} is cut off: it lost the others, and they marked it FAIL.",
+                "{name} 被隔离了：它连不上其他节点，其他节点也把它标记为 FAIL。"
+            )
         } else {
-            Some(LoggedNodeFault::MarkedFail(marked))
-        }
+            tr!("{name} is still marked FAIL.", "{name} 仍被标记为 FAIL。")
+        };
+        Some(LogProblem::new(Harm::Replica, text, marked))
     }
 
     pub fn lost_master(&self, host: HostId, line: &'a Quote) -> LoggedLoss<'a> {
