@@ -16,16 +16,6 @@ enum NodeAbsence {
     Because(Reason),
 }
 
-/// Between whom the network keeps masters from serving.
-enum CutExtent<'a> {
-    /// Clients are on this side of a partition, apart from the main one.
-    Side(&'a [usize]),
-    /// The masters are apart from most nodes.
-    Isolation,
-    FromClients(BTreeSet<HostId>),
-    Unspecified,
-}
-
 impl Scene<'_> {
     /// Says why slots are not served, in clauses. Leaves out what only follows from an absence,
     /// and the absence of the master that the caption has `mentioned`.
@@ -131,39 +121,28 @@ impl Scene<'_> {
         tr!(self.lang, "{names} {verb}", "{names}")
     }
 
-    fn cut_extent(&self, masters: &BTreeSet<HostId>) -> CutExtent<'_> {
-        let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
-        let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
-        let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
-        if let Some(side) = self.cut_off_sides().iter().find(holds_client) {
-            CutExtent::Side(side)
-        } else if masters.iter().all(|master| self.is_cut_off(master.index())) {
-            CutExtent::Isolation
-        } else if clients.is_empty() {
-            CutExtent::Unspecified
-        } else {
-            CutExtent::FromClients(clients)
-        }
-    }
-
     /// Says what is wrong with some masters at present, as a clause that begins with their names.
     fn describe_reason(&self, reason: Reason, masters: &BTreeSet<HostId>) -> String {
         let subject = self.with_verb(masters, "is", "are");
         if reason != Reason::CutOff {
             return self.describe_state(reason, &subject);
         }
-        match self.cut_extent(masters) {
-            CutExtent::Side(side) => self.describe_side(side),
-            CutExtent::Isolation => self.describe_isolation(masters),
-            CutExtent::Unspecified => self.describe_state(reason, &subject),
-            CutExtent::FromClients(clients) => {
-                let clients = self.listed(&clients);
-                tr!(
-                    self.lang,
-                    "{subject} cut off from {clients}",
-                    "{subject} 与 {clients} 之间的网络不通"
-                )
-            }
+        let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
+        let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
+        let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
+        if let Some(side) = self.cut_off_sides().iter().find(holds_client) {
+            self.describe_side(side)
+        } else if masters.iter().all(|master| self.is_cut_off(master.index())) {
+            self.describe_isolation(masters)
+        } else if clients.is_empty() {
+            self.describe_state(reason, &subject)
+        } else {
+            let clients = self.listed(&clients);
+            tr!(
+                self.lang,
+                "{subject} cut off from {clients}",
+                "{subject} 与 {clients} 之间的网络不通"
+            )
         }
     }
 

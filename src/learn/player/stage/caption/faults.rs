@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::explain::marks::zone_of;
-use crate::base::{Dur, Id, tr};
+use crate::base::{Id, tr};
 use crate::learn::player::stage::Scene;
 use crate::learn::player::text::about;
 use crate::service::Reason;
@@ -12,40 +12,6 @@ use crate::world::plan::Action;
 use crate::world::probe::view::{Opinion, Process};
 
 type Hosts = BTreeSet<HostId>;
-
-enum ActiveFault<'a> {
-    Silent(Reason, Hosts),
-    CutOffSide(&'a [usize]),
-    /// These cuts do not split the network.
-    CutLinks {
-        ones: Hosts,
-        others: Hosts,
-        suspicion: Option<LoneSuspicion>,
-    },
-    Hindered(Hosts, Hindrance<'a>),
-    Tilt(Hosts),
-}
-
-/// A fault that leaves a node running and in reach.
-enum Hindrance<'a> {
-    SlowLinks {
-        to: &'a Hosts,
-        extra: Dur,
-    },
-    FullDisk,
-    /// The disk is full, and the node has noticed.
-    FailedSave,
-    SlowDisk,
-    Errors {
-        command: &'a str,
-    },
-}
-
-/// Too few nodes suspect a running master for anything to follow.
-enum LoneSuspicion {
-    Sdown { master: usize, sentinels: Hosts, quorum: i64 },
-    Pfail { master: usize, doubters: Hosts },
-}
 
 /// The hosts on one side of a partition.
 struct SideMembers {
@@ -56,15 +22,17 @@ struct SideMembers {
 impl Scene<'_> {
     /// Returns a clause for one fault. Dead nodes come last, because their boxes tell that.
     pub(in crate::learn::player::stage) fn first_fault(&self) -> Option<String> {
-        let sides =
-            self.cut_off_sides().iter().filter(|side| side.iter().any(|&it| self.is_in_use(it)));
-        let mut faults = Vec::from_iter(sides.map(|side| ActiveFault::CutOffSide(side)));
-        faults.extend(self.cut_links());
-        faults.extend(self.hindrances());
-        faults.extend(self.tilted_sentinels());
-        let silent = self.silent_by_reason().into_iter().rev();
-        faults.extend(silent.map(|(reason, nodes)| ActiveFault::Silent(reason, nodes)));
-        faults.into_iter().next().map(|fault| self.describe_fault(fault))
+        let is_in_use = |side: &&Vec<usize>| side.iter().any(|&it| self.is_in_use(it));
+        if let Some(side) = self.cut_off_sides().iter().find(is_in_use) {
+            return Some(self.describe_side(side));
+        }
+        let fault =
+            self.cut_links().or_else(|| self.hindrance()).or_else(|| self.tilted_sentinels());
+        if fault.is_some() {
+            return fault;
+        }
+        let (reason, nodes) = self.silent_by_reason().into_iter().next_back()?;
+        Some(self.describe_state(reason, &self.nodes_or_zone(&nodes)))
     }
 
     /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend
@@ -73,62 +41,116 @@ impl Scene<'_> {
         !self.silent_by_reason().is_empty()
             || self.cut_off_sides().iter().flatten().any(|&host| self.is_in_use(host))
             || !self.cuts_within_sides().is_empty()
-            || !self.hindrances().is_empty()
+            || self.hindrance().is_some()
             || self.tilted_sentinels().is_some()
     }
 
-    /// Returns the cuts of the host that has the most within its side.
-    fn cut_links(&self) -> Option<ActiveFault<'_>> {
+    /// Describes the cuts of the host that has the most within its side.
+    fn cut_links(&self) -> Option<String> {
         let apart = self.cuts_within_sides();
         let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
         let alike = apart.iter().filter(|(_, theirs)| *theirs == others).map(|(host, _)| *host);
         let suspicion = others.iter().chain([host]).find_map(|it| self.lone_suspicion(it.index()));
-        Some(ActiveFault::CutLinks { ones: alike.collect(), others: others.clone(), suspicion })
+        let ones = self.listed(&Hosts::from_iter(alike));
+        let others = self.listed(others);
+        let clause = tr!(self.lang, "{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
+        match suspicion {
+            Some(doubt) => Some(tr!(self.lang, "{clause}, so {doubt}", "{clause}，于是 {doubt}")),
+            None => Some(clause),
+        }
     }
 
-    fn lone_suspicion(&self, master: usize) -> Option<LoneSuspicion> {
+    /// Says that too few nodes suspect a running master for anything to follow.
+    fn lone_suspicion(&self, master: usize) -> Option<String> {
         if !self.is_node(master) || !self.is_responsive(master) || !self.situation().is_calm() {
             return None;
         }
+        let name = self.name(master);
         let mut watchers = self.watchers_of(master);
         watchers.retain(|(_, group)| group.master.s_down && !group.master.o_down);
         if let Some((_, group)) = watchers.first() {
-            let sentinels = watchers.iter().map(|(sentinel, _)| HostId::new(*sentinel)).collect();
-            return Some(LoneSuspicion::Sdown { master, sentinels, quorum: group.quorum });
+            let sentinels: Hosts =
+                watchers.iter().map(|(sentinel, _)| HostId::new(*sentinel)).collect();
+            let quorum = group.quorum;
+            return Some(tr!(
+                self.lang,
+                "{} {name} down (SDOWN), short of the quorum of {quorum}",
+                "{} 认为 {name} 主观下线（SDOWN），但凑不够法定人数 {quorum}",
+                self.with_verb(&sentinels, "finds", "find")
+            ));
         }
         let suspects = |node: &HostId| self.opinion(node.index(), master) == Opinion::Suspected;
         let doubters = Hosts::from_iter(self.world.node_hosts().filter(suspects));
         let is_suspected = self.is_cluster() && self.is_master(master) && !doubters.is_empty();
-        is_suspected.then_some(LoneSuspicion::Pfail { master, doubters })
+        if !is_suspected {
+            return None;
+        }
+        Some(tr!(
+            self.lang,
+            "{} {name} (PFAIL) without a majority",
+            "{} 怀疑 {name}（PFAIL），但持这种看法的主节点没有过半",
+            self.with_verb(&doubters, "suspects", "suspect")
+        ))
     }
 
-    fn hindrances(&self) -> Vec<ActiveFault<'_>> {
+    /// Describes the first fault that leaves a node running and in reach.
+    fn hindrance(&self) -> Option<String> {
         let has_failed_to_save =
             |node| self.world.server(node).is_some_and(|it| !it.persist.bgsave_ok);
-        let mut faults = Vec::new();
         for entry in self.world.journal.in_force(self.now()).filter(|it| it.until > self.now()) {
             let [senders, receivers] = &*entry.sides;
-            let hindrance = match &*entry.action {
-                Action::Slow { extra, .. } => Hindrance::SlowLinks { to: receivers, extra: *extra },
-                Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => {
-                    Hindrance::FailedSave
-                }
-                Action::DiskFull { .. } => Hindrance::FullDisk,
-                Action::SlowDisk { .. } => Hindrance::SlowDisk,
-                Action::Error { command, .. } => Hindrance::Errors { command },
-                _ => continue,
-            };
             let hosts = entry.node.map_or_else(|| senders.clone(), |node| Hosts::from([node]));
-            faults.push(ActiveFault::Hindered(hosts, hindrance));
+            let names = self.listed(&hosts);
+            return Some(match &*entry.action {
+                Action::Slow { extra, .. } if receivers.len() > 1 => tr!(
+                    self.lang,
+                    "Packets to and from {names} take {} longer",
+                    "进出 {names} 的报文要多花 {}",
+                    about(*extra)
+                ),
+                Action::Slow { extra, .. } => tr!(
+                    self.lang,
+                    "Packets between {names} and {} take {} longer",
+                    "{names} 与 {} 之间的报文要多花 {}",
+                    self.listed(receivers),
+                    about(*extra)
+                ),
+                Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => tr!(
+                    self.lang,
+                    "The disk of {names} is full, and its last save has failed",
+                    "{names} 的磁盘满了，上一次存盘已经失败"
+                ),
+                Action::DiskFull { .. } => {
+                    tr!(self.lang, "The disk of {names} is full", "{names} 的磁盘满了")
+                }
+                Action::SlowDisk { .. } => {
+                    tr!(self.lang, "The disk of {names} is slow", "{names} 的磁盘很慢")
+                }
+                Action::Error { command, .. } => tr!(
+                    self.lang,
+                    "{names} answers {} with an error",
+                    "{names} 对 {} 返回错误",
+                    command.to_uppercase()
+                ),
+                _ => continue,
+            });
         }
-        faults
+        None
     }
 
-    fn tilted_sentinels(&self) -> Option<ActiveFault<'_>> {
+    fn tilted_sentinels(&self) -> Option<String> {
         let is_tilted =
             |node: &HostId| self.world.sentinel(*node).is_some_and(|it| it.is_in_tilt());
         let hosts = Hosts::from_iter(self.world.node_hosts().filter(is_tilted));
-        (!hosts.is_empty()).then_some(ActiveFault::Tilt(hosts))
+        if hosts.is_empty() {
+            return None;
+        }
+        Some(tr!(
+            self.lang,
+            "{} in TILT mode after a jump in time, and will find no master down for 30 s",
+            "{} 因时间跳变进入 TILT 模式，30 秒内不会认定主节点下线",
+            self.with_verb(&hosts, "is", "are")
+        ))
     }
 
     fn silent_by_reason(&self) -> BTreeMap<Reason, Hosts> {
@@ -169,91 +191,6 @@ impl Scene<'_> {
             }
         }
         apart
-    }
-
-    fn describe_fault(&self, fault: ActiveFault<'_>) -> String {
-        match fault {
-            ActiveFault::Silent(reason, nodes) => {
-                self.describe_state(reason, &self.nodes_or_zone(&nodes))
-            }
-            ActiveFault::CutOffSide(side) => self.describe_side(side),
-            ActiveFault::CutLinks { ones, others, suspicion } => {
-                let ones = self.listed(&ones);
-                let others = self.listed(&others);
-                let clause =
-                    tr!(self.lang, "{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
-                match suspicion.map(|it| self.describe_lone_suspicion(it)) {
-                    Some(doubt) => tr!(self.lang, "{clause}, so {doubt}", "{clause}，于是 {doubt}"),
-                    None => clause,
-                }
-            }
-            ActiveFault::Hindered(hosts, hindrance) => self.describe_hindrance(&hosts, hindrance),
-            ActiveFault::Tilt(hosts) => tr!(
-                self.lang,
-                "{} in TILT mode after a jump in time, and will find no master down for 30 s",
-                "{} 因时间跳变进入 TILT 模式，30 秒内不会认定主节点下线",
-                self.with_verb(&hosts, "is", "are")
-            ),
-        }
-    }
-
-    fn describe_lone_suspicion(&self, suspicion: LoneSuspicion) -> String {
-        match suspicion {
-            LoneSuspicion::Sdown { master, sentinels, quorum } => {
-                let name = self.name(master);
-                tr!(
-                    self.lang,
-                    "{} {name} down (SDOWN), short of the quorum of {quorum}",
-                    "{} 认为 {name} 主观下线（SDOWN），但凑不够法定人数 {quorum}",
-                    self.with_verb(&sentinels, "finds", "find")
-                )
-            }
-            LoneSuspicion::Pfail { master, doubters } => {
-                let name = self.name(master);
-                tr!(
-                    self.lang,
-                    "{} {name} (PFAIL) without a majority",
-                    "{} 怀疑 {name}（PFAIL），但持这种看法的主节点没有过半",
-                    self.with_verb(&doubters, "suspects", "suspect")
-                )
-            }
-        }
-    }
-
-    fn describe_hindrance(&self, hosts: &Hosts, hindrance: Hindrance<'_>) -> String {
-        let names = self.listed(hosts);
-        match hindrance {
-            Hindrance::SlowLinks { to, extra } if to.len() > 1 => tr!(
-                self.lang,
-                "Packets to and from {names} take {} longer",
-                "进出 {names} 的报文要多花 {}",
-                about(extra)
-            ),
-            Hindrance::SlowLinks { to, extra } => tr!(
-                self.lang,
-                "Packets between {names} and {} take {} longer",
-                "{names} 与 {} 之间的报文要多花 {}",
-                self.listed(to),
-                about(extra)
-            ),
-            Hindrance::FullDisk => {
-                tr!(self.lang, "The disk of {names} is full", "{names} 的磁盘满了")
-            }
-            Hindrance::FailedSave => tr!(
-                self.lang,
-                "The disk of {names} is full, and its last save has failed",
-                "{names} 的磁盘满了，上一次存盘已经失败"
-            ),
-            Hindrance::SlowDisk => {
-                tr!(self.lang, "The disk of {names} is slow", "{names} 的磁盘很慢")
-            }
-            Hindrance::Errors { command } => tr!(
-                self.lang,
-                "{names} answers {} with an error",
-                "{names} 对 {} 返回错误",
-                command.to_uppercase()
-            ),
-        }
     }
 
     /// Describes a side of a partition other than the main one.

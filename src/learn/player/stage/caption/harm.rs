@@ -16,32 +16,6 @@ const HARM_SHOWN: Dur = Dur::secs(10);
 /// A client is failing if a write of its own has failed within this time.
 const FAILURE_WINDOW: Dur = Dur::secs(1);
 
-enum ClientHarm {
-    Lost {
-        writes: u64,
-        latest: CauseCount,
-    },
-    AtRisk {
-        writes: u64,
-        masters: BTreeSet<HostId>,
-    },
-    StaleReads {
-        stale: u64,
-        reads: u64,
-    },
-    Stuck(StuckClient),
-    /// The client fails because the scenario ties it to one node.
-    Tied {
-        client: usize,
-        node: usize,
-    },
-    Failing {
-        client: usize,
-        failed: usize,
-        all: usize,
-    },
-}
-
 /// The number of writes that were lost through one cause.
 #[derive(Clone, Copy)]
 pub(in crate::learn::player::stage) struct CauseCount {
@@ -53,13 +27,13 @@ impl Scene<'_> {
     /// Describes the worst harm that the sentence about the situation leaves out.
     pub(super) fn harm(&self) -> Option<Span> {
         if let Some(loss) = self.lost_writes() {
-            return Some(Span::new(self.describe_harm(loss), Ink::Bad));
+            return Some(Span::new(loss, Ink::Bad));
         }
         if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
             return Some(Span::new(self.explain_two_masters(), Ink::Warn));
         }
         let harm = self.stale_reads().or_else(|| self.risk()).or_else(|| self.client_trouble())?;
-        Some(Span::new(self.describe_harm(harm), Ink::Warn))
+        Some(Span::new(harm, Ink::Warn))
     }
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
@@ -105,37 +79,45 @@ impl Scene<'_> {
         all.into_iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))
     }
 
-    fn lost_writes(&self) -> Option<ClientHarm> {
+    fn lost_writes(&self) -> Option<String> {
         let latest = self.loss()?;
         let ledger = self.accounts.at(self.now())?;
-        Some(ClientHarm::Lost { writes: ledger.lost, latest })
+        Some(self.describe_loss(ledger.lost, latest))
     }
 
-    fn risk(&self) -> Option<ClientHarm> {
+    fn risk(&self) -> Option<String> {
         let at_risk = self.writes_at_risk(&Cue::default());
         let masters = at_risk.masters();
-        (!masters.is_empty()).then(|| ClientHarm::AtRisk { writes: at_risk.total(), masters })
+        (!masters.is_empty()).then(|| self.describe_risk(at_risk.total(), &masters))
     }
 
     /// Counts the recent reads that have returned an outdated value.
-    fn stale_reads(&self) -> Option<ClientHarm> {
+    fn stale_reads(&self) -> Option<String> {
         let now = self.accounts.at(self.now())?;
         let before = self.accounts.at(self.ago(HARM_SHOWN));
         let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
         let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
-        (stale > 0).then_some(ClientHarm::StaleReads { stale, reads })
+        if stale == 0 {
+            return None;
+        }
+        Some(tr!(
+            self.lang,
+            "{stale} of the last {reads} reads returned an outdated value.",
+            "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
+        ))
     }
 
     /// Finds a client whose writes fail while all slots are served.
-    fn client_trouble(&self) -> Option<ClientHarm> {
+    fn client_trouble(&self) -> Option<String> {
         if self.is_down() {
             return None;
         }
-        let stuck = self.stuck_client().map(ClientHarm::Stuck);
+        let stuck = self.stuck_client().map(|stuck| self.describe_stuck_client(&stuck));
         stuck.or_else(|| self.tied_client()).or_else(|| self.failing_client())
     }
 
-    fn tied_client(&self) -> Option<ClientHarm> {
+    /// Finds a client that fails because the scenario ties it to one node.
+    fn tied_client(&self) -> Option<String> {
         let is_tied =
             |client: &usize| matches!(self.client_spec(*client), ClientSpec::Writer { .. });
         let tied = Vec::from_iter(self.client_hosts().filter(is_tied));
@@ -147,11 +129,17 @@ impl Scene<'_> {
             let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
             latest.is_some_and(|write| !write.succeeded())
         })?;
-        Some(ClientHarm::Tied { client, node: *self.write_targets(client).first()? })
+        let node = self.name(*self.write_targets(client).first()?);
+        let client = self.name(client);
+        Some(tr!(
+            self.lang,
+            "{client} writes only to {node}, and fails there.",
+            "{client} 只往 {node} 写，所以一直失败。"
+        ))
     }
 
     /// Counts the failures of a client in the last second, unless an outage accounts for them.
-    fn failing_client(&self) -> Option<ClientHarm> {
+    fn failing_client(&self) -> Option<String> {
         let since = self.ago(FAILURE_WINDOW);
         let outage = self.account.outages.last();
         if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
@@ -161,50 +149,28 @@ impl Scene<'_> {
         let client = writes.iter().find(|write| !write.succeeded())?.client;
         writes.retain(|write| write.client == client);
         let failed = writes.iter().filter(|write| !write.succeeded()).count();
-        Some(ClientHarm::Failing { client, failed, all: writes.len() })
+        let all = writes.len();
+        let client = self.name(client);
+        Some(tr!(
+            self.lang,
+            "{failed} of the last {all} writes of {client} have failed or timed out.",
+            "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
+        ))
     }
 
-    fn describe_harm(&self, harm: ClientHarm) -> String {
-        match harm {
-            ClientHarm::Lost { writes, latest } => self.describe_loss(writes, latest),
-            ClientHarm::AtRisk { writes, masters } => self.describe_risk(writes, &masters),
-            ClientHarm::StaleReads { stale, reads } => tr!(
-                self.lang,
-                "{stale} of the last {reads} reads returned an outdated value.",
-                "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
-            ),
-            ClientHarm::Stuck(stuck) if stuck.span.is_over => {
-                self.lang.scope(|| why_stuck(self.world, &stuck))
-            }
-            ClientHarm::Stuck(stuck) => {
-                let client = self.name(stuck.client.index());
-                let time = about(stuck.own_part);
-                let why = self.lang.scope(|| describe_setback(&stuck));
-                tr!(
-                    self.lang,
-                    "The servers are ready, but writes of {client} have been failing for {time}: \
-                     {why}.",
-                    "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
-                )
-            }
-            ClientHarm::Tied { client, node } => {
-                let client = self.name(client);
-                let node = self.name(node);
-                tr!(
-                    self.lang,
-                    "{client} writes only to {node}, and fails there.",
-                    "{client} 只往 {node} 写，所以一直失败。"
-                )
-            }
-            ClientHarm::Failing { client, failed, all } => {
-                let client = self.name(client);
-                tr!(
-                    self.lang,
-                    "{failed} of the last {all} writes of {client} have failed or timed out.",
-                    "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
-                )
-            }
+    fn describe_stuck_client(&self, stuck: &StuckClient) -> String {
+        if stuck.span.is_over {
+            return self.lang.scope(|| why_stuck(self.world, stuck));
         }
+        let client = self.name(stuck.client.index());
+        let time = about(stuck.own_part);
+        let why = self.lang.scope(|| describe_setback(stuck));
+        tr!(
+            self.lang,
+            "The servers are ready, but writes of {client} have been failing for {time}: \
+             {why}.",
+            "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
+        )
     }
 
     fn describe_loss(&self, writes: u64, CauseCount { cause, count }: CauseCount) -> String {

@@ -8,14 +8,6 @@ use crate::learn::player::text::about;
 use crate::service::Reason;
 use crate::trace::{Fact, FailoverKind};
 
-/// What will end a time with two masters.
-enum Arbiter {
-    HealedNetwork,
-    NewerEpoch,
-    Sentinel,
-    Operator,
-}
-
 impl Scene<'_> {
     /// Whether a slot that has had a master is not served.
     pub(in crate::learn::player::stage) fn is_down(&self) -> bool {
@@ -107,30 +99,15 @@ impl Scene<'_> {
         }
     }
 
-    fn arbiter(&self) -> Arbiter {
-        if self.service.rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
-            Arbiter::HealedNetwork
-        } else if self.is_cluster() {
-            Arbiter::NewerEpoch
-        } else if self.world.plan.has_sentinels() {
-            Arbiter::Sentinel
-        } else {
-            Arbiter::Operator
-        }
-    }
-
     pub(super) fn explain_two_masters(&self) -> String {
-        let end = match self.arbiter() {
-            Arbiter::HealedNetwork => localized("the network heals", "网络恢复"),
-            Arbiter::NewerEpoch => {
-                localized("the older one learns of the newer epoch", "旧的主节点得知更新的纪元")
-            }
-            Arbiter::Sentinel => {
-                localized("a sentinel makes the older one a replica", "哨兵把旧的主节点降为从节点")
-            }
-            Arbiter::Operator => {
-                localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
-            }
+        let end = if self.service.rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
+            localized("the network heals", "网络恢复")
+        } else if self.is_cluster() {
+            localized("the older one learns of the newer epoch", "旧的主节点得知更新的纪元")
+        } else if self.world.plan.has_sentinels() {
+            localized("a sentinel makes the older one a replica", "哨兵把旧的主节点降为从节点")
+        } else {
+            localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
         };
         let masters = self.listed(&self.service.rivals);
         tr!(

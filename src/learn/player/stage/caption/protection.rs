@@ -1,11 +1,10 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
 use crate::analysis::explain::prospect::Prospect;
-use crate::base::{Bilingual, Dur, Id, tr};
+use crate::base::{Dur, Id, tr};
 use crate::learn::player::panels::Ink;
 use crate::learn::player::stage::{Phrase, Scene, Span};
 use crate::rerun::readiness::Readiness;
-use crate::service::Cause;
 
 impl Scene<'_> {
     pub(in crate::learn::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
@@ -88,53 +87,31 @@ impl Scene<'_> {
 
     fn explain_lack_of_protection(&self, prospect: &Prospect) -> String {
         let master = self.name(prospect.master.index());
-        match Deadlock::of(prospect) {
-            Deadlock::Obstacle(obstacle) => {
-                let obstacle = obstacle.get(self.lang);
-                tr!(
-                    self.lang,
-                    "If {master} died now, nothing would replace it, because {obstacle}.",
-                    "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
-                )
-            }
-            Deadlock::Successor(cause) => {
-                let successor = self.name(cause.master.index());
-                let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
-                let state = self.describe_state(cause.reason, &subject);
-                tr!(
-                    self.lang,
-                    "If {master} died now, writes would stay down: {state}.",
-                    "如果 {master} 现在宕机，写入不会恢复：{state}。"
-                )
-            }
-            Deadlock::Unexplained => tr!(
-                self.lang,
-                "If {master} died now, nothing would replace it.",
-                "如果 {master} 现在宕机，没有节点会接替它。"
-            ),
-        }
-    }
-}
-
-/// Why writes would stay down after the death of a master.
-enum Deadlock<'a> {
-    /// No replica would take over, for the reason in this clause.
-    Obstacle(&'a Bilingual),
-    /// A replica would take over, but would not serve.
-    Successor(Cause),
-    Unexplained,
-}
-
-impl Deadlock<'_> {
-    fn of(prospect: &Prospect) -> Deadlock<'_> {
         if let Some(obstacle) = &prospect.obstacle {
-            return Deadlock::Obstacle(obstacle);
+            let obstacle = obstacle.get(self.lang);
+            return tr!(
+                self.lang,
+                "If {master} died now, nothing would replace it, because {obstacle}.",
+                "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
+            );
         }
         let is_replaced = prospect.causes.iter().all(|cause| cause.master != prospect.master);
-        match prospect.causes.first() {
-            Some(&cause) if is_replaced => Deadlock::Successor(cause),
-            _ => Deadlock::Unexplained,
+        if is_replaced && let Some(cause) = prospect.causes.first() {
+            // A replica would take over, but would not serve.
+            let successor = self.name(cause.master.index());
+            let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
+            let state = self.describe_state(cause.reason, &subject);
+            return tr!(
+                self.lang,
+                "If {master} died now, writes would stay down: {state}.",
+                "如果 {master} 现在宕机，写入不会恢复：{state}。"
+            );
         }
+        tr!(
+            self.lang,
+            "If {master} died now, nothing would replace it.",
+            "如果 {master} 现在宕机，没有节点会接替它。"
+        )
     }
 }
 

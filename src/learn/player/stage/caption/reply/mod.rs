@@ -1,8 +1,7 @@
-//! The reply to the latest command, and what it means in general. `finding` works out what has come
-//! of the command in this run, and `words` has the sentences for that.
+//! The reply to the latest command, and what it means in general. `finding` says what has come of
+//! the command in this run.
 
 mod finding;
-mod words;
 
 use super::phrasebook::{self, Meaning};
 use crate::base::{Bytes, Id};
