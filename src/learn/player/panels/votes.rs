@@ -2,7 +2,7 @@
 
 use super::{Ink, PanelContext, PanelLine};
 use crate::analysis::explain::{self, Ballot, ElectionPlan, Failover, Loser, LoserWhy};
-use crate::base::{Dur, Lang, SimTime, localized, tr};
+use crate::base::{Dur, Lang, localized, tr};
 use crate::learn::player::{text::about, words};
 use crate::service::{Account, Span};
 use crate::trace::phase::Phase;
@@ -110,40 +110,23 @@ fn phase_length(phase: &explain::Phase, outage: Option<Span>) -> Option<Dur> {
     }
 }
 
-/// Where a replica stands that has not won.
-enum Standing {
-    WillAsk(ElectionPlan),
-    AboutToAsk(ElectionPlan),
-    Lost,
-}
-
-impl Standing {
-    fn of(loser: &Loser, failover: &Failover, now: SimTime) -> Standing {
-        let is_waiting = failover.winner.is_none() && loser.why == LoserWhy::Unfinished;
-        match loser.plan {
-            Some(plan) if is_waiting && plan.due > now => Standing::WillAsk(plan),
-            Some(plan) if is_waiting => Standing::AboutToAsk(plan),
-            _ => Standing::Lost,
-        }
-    }
-}
-
 /// Describes why a replica did not win or, while nobody has won, what it is going to do.
 fn describe_loser(cx: &PanelContext<'_>, failover: &Failover, loser: &Loser) -> String {
     let name = cx.name(loser.host);
-    match Standing::of(loser, failover, cx.now()) {
-        Standing::WillAsk(ElectionPlan { rank, offset, due, .. }) => tr!(
+    let is_waiting = failover.winner.is_none() && loser.why == LoserWhy::Unfinished;
+    match loser.plan {
+        Some(ElectionPlan { rank, offset, due, .. }) if is_waiting && due > cx.now() => tr!(
             cx.lang,
             "{name} will ask for votes at {due} (rank {rank}, offset {offset})",
             "{name} 将在 {due} 请求投票（排名 {rank}，偏移量 {offset}）",
             due = cx.time(due)
         ),
-        Standing::AboutToAsk(ElectionPlan { rank, offset, .. }) => tr!(
+        Some(ElectionPlan { rank, offset, .. }) if is_waiting => tr!(
             cx.lang,
             "{name} is about to ask for votes (rank {rank}, offset {offset})",
             "{name} 马上请求投票（排名 {rank}，偏移量 {offset}）"
         ),
-        Standing::Lost => {
+        _ => {
             let why = loser.why.text(cx.lang);
             let plan = loser.plan.map_or(String::new(), |plan| describe_plan(cx, plan));
             tr!(cx.lang, "{name} did not win: {why}{plan}", "{name} 没有当选：{why}{plan}")

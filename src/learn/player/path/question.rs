@@ -22,41 +22,30 @@ pub struct Reply {
 /// question has this choice, so no answer matches it.
 const UNDECIDED: Truth = Truth::Choice(usize::MAX);
 
-/// How the learner's answer compares with the truth.
-#[derive(Clone, Copy)]
-enum Accuracy {
-    Exact,
-    CloseEnough,
-    Close,
-    Wrong,
-}
-
-impl Accuracy {
-    fn of(reply: Reply, prediction: &Prediction) -> Accuracy {
-        match (reply.given, reply.truth) {
-            (given, truth) if given == truth => Accuracy::Exact,
-            _ if reply.right => Accuracy::CloseEnough,
-            (Some(given), Some(truth)) if prediction.is_close(given, truth) => Accuracy::Close,
-            _ => Accuracy::Wrong,
+/// Says how the learner's answer compares with the truth. `truth` is the sentence with the right
+/// answer.
+fn describe_accuracy(
+    reply: Reply,
+    prediction: &Prediction,
+    given: &str,
+    truth: &str,
+    lang: Lang,
+) -> String {
+    if reply.given == reply.truth {
+        return tr!(lang, "Correct: {given}.", "答对了，是{given}。");
+    }
+    let said = match (reply.given, reply.truth) {
+        _ if reply.right => tr!(
+            lang,
+            "You said {given}, which is close enough.",
+            "你的预测是{given}，在误差范围内。"
+        ),
+        (Some(guess), Some(right)) if prediction.is_close(guess, right) => {
+            tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
         }
-    }
-
-    /// `truth` is the sentence with the right answer.
-    fn describe(self, given: &str, truth: &str, lang: Lang) -> String {
-        let said = match self {
-            Accuracy::Exact => return tr!(lang, "Correct: {given}.", "答对了，是{given}。"),
-            Accuracy::CloseEnough => tr!(
-                lang,
-                "You said {given}, which is close enough.",
-                "你的预测是{given}，在误差范围内。"
-            ),
-            Accuracy::Close => {
-                tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
-            }
-            Accuracy::Wrong => you_said(given, lang),
-        };
-        tr!(lang, "{said} {truth}", "{said}{truth}")
-    }
+        _ => you_said(given, lang),
+    };
+    tr!(lang, "{said} {truth}", "{said}{truth}")
 }
 
 impl LessonPath {
@@ -136,7 +125,7 @@ impl LessonPath {
         let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
         match self.quoted(question, reply.given, lang) {
             Some(given) => {
-                let text = Accuracy::of(reply, prediction).describe(&given, &truth, lang);
+                let text = describe_accuracy(reply, prediction, &given, &truth, lang);
                 card.verdict(reply.right, &text);
             }
             None => card.text(&truth, Ink::Strong),

@@ -12,13 +12,6 @@ const NAMED_KEYS: u64 = 4;
 /// The number of waiting commands that fill the bar of a queue, unless there are more.
 const LONG_QUEUE: u64 = 1000;
 
-enum MemoryUse {
-    NoProcess,
-    Unlimited { used: u64 },
-    BelowLimit { used: u64, limit: u64 },
-    Full { limit: u64 },
-}
-
 /// What a node's memory or one of its files holds.
 enum Contents<'a> {
     NoProcess,
@@ -72,38 +65,25 @@ impl Scene<'_> {
         tr!(self.lang, "memory of {name}", "{name} 的内存")
     }
 
-    fn memory_use(&self, node: usize) -> MemoryUse {
-        let Some(server) = self.world.server(HostId::new(node)) else {
-            return MemoryUse::NoProcess;
-        };
-        let used = server.used_memory();
-        match server.conf.maxmemory {
-            0 => MemoryUse::Unlimited { used },
-            limit if used >= limit => MemoryUse::Full { limit },
-            limit => MemoryUse::BelowLimit { used, limit },
-        }
-    }
-
     pub(super) fn memory_rows(&self, node: usize) -> Vec<FigureRow> {
         let label = self.memory_label(node);
-        let row = match self.memory_use(node) {
-            MemoryUse::NoProcess => {
-                bar(label, Vec::new(), self.describe_contents(Contents::NoProcess))
+        let Some(server) = self.world.server(HostId::new(node)) else {
+            return vec![bar(label, Vec::new(), self.describe_contents(Contents::NoProcess))];
+        };
+        let used = server.used_memory();
+        let row = match server.conf.maxmemory {
+            0 => FigureRow::text(label, vec![Span::new(format_bytes(used), Ink::Text)]),
+            limit if used >= limit => {
+                let max = format_bytes(limit);
+                let text = tr!(self.lang, "full: {max}", "已满：{max}");
+                bar(label, vec![full_segment(Ink::Bad)], Span::new(text, Ink::Bad))
             }
-            MemoryUse::Unlimited { used } => {
-                FigureRow::text(label, vec![Span::new(format_bytes(used), Ink::Text)])
-            }
-            MemoryUse::BelowLimit { used, limit } => {
+            limit => {
                 let bytes = format_bytes(used);
                 let max = format_bytes(limit);
                 let text = tr!(self.lang, "{bytes} of {max}", "已用 {bytes}，上限 {max}");
                 let filled = segment(used, limit, Texture::Solid, Ink::Accent);
                 bar(label, vec![filled], Span::new(text, Ink::Accent))
-            }
-            MemoryUse::Full { limit } => {
-                let max = format_bytes(limit);
-                let text = tr!(self.lang, "full: {max}", "已满：{max}");
-                bar(label, vec![full_segment(Ink::Bad)], Span::new(text, Ink::Bad))
             }
         };
         vec![row]

@@ -19,16 +19,6 @@ struct NodeBelief {
 const UNKNOWN: NodeBelief =
     NodeBelief { opinion: Opinion::Unknown, role: Role::Unknown, master: None };
 
-/// What is true of a node, contrary to a belief.
-enum Correction {
-    ReplacedBy(usize),
-    Frozen,
-    Down,
-    Running,
-    Master,
-    ReplicaOf(usize),
-}
-
 impl Scene<'_> {
     /// Replaces the nodes, the links and the map of the true stage by what a host believes.
     pub(super) fn look_through(&self, eyes: usize, stage: &mut StageFrame, cue: &Cue) {
@@ -198,25 +188,12 @@ impl Scene<'_> {
 
     /// Returns the mark for a belief that is stale.
     fn correction(&self, node: usize, belief: NodeBelief) -> Option<Phrase> {
-        let truth = match self.truth_against(node, belief)? {
-            Correction::ReplacedBy(successor) => {
-                let successor = self.name(successor);
-                tr!(self.lang, "{successor} took over", "{successor} 已接替")
-            }
-            Correction::Frozen => tr!(self.lang, "it is frozen", "它被暂停了"),
-            Correction::Down => tr!(self.lang, "it is down", "它已宕机"),
-            Correction::Running => tr!(self.lang, "it runs", "它在运行"),
-            Correction::Master => tr!(self.lang, "it is master", "它是主节点"),
-            Correction::ReplicaOf(master) => {
-                let master = self.name(master);
-                tr!(self.lang, "it copies {master}", "它在复制 {master}")
-            }
-        };
+        let truth = self.truth_against(node, belief)?;
         Some(Phrase::new(format!("≠ {truth}"), Ink::Faint).or("≠"))
     }
 
-    /// Returns `None` if the belief is true.
-    fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<Correction> {
+    /// Says what is true of a node, contrary to a belief. Returns `None` if the belief is true.
+    fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<String> {
         let is_doubted = matches!(belief.opinion, Opinion::Suspected | Opinion::Failed);
         let process = self.node(node).process;
         let is_leader = self.is_master(node) && self.shards().iter().any(|it| it.master == node);
@@ -224,20 +201,29 @@ impl Scene<'_> {
             && let Some(successor) = self.successor(node)
             && !is_doubted
         {
-            return Some(Correction::ReplacedBy(successor));
+            let successor = self.name(successor);
+            return Some(tr!(self.lang, "{successor} took over", "{successor} 已接替"));
         }
         match belief.opinion {
-            Opinion::Fine if process == Process::Paused => Some(Correction::Frozen),
-            Opinion::Fine if !process.runs() => Some(Correction::Down),
+            Opinion::Fine if process == Process::Paused => {
+                Some(tr!(self.lang, "it is frozen", "它被暂停了"))
+            }
+            Opinion::Fine if !process.runs() => Some(tr!(self.lang, "it is down", "它已宕机")),
             _ if !self.is_responsive(node) => None,
-            _ if is_leader && belief.role != Role::Master => Some(Correction::Master),
-            Opinion::Suspected | Opinion::Failed => Some(Correction::Running),
+            _ if is_leader && belief.role != Role::Master => {
+                Some(tr!(self.lang, "it is master", "它是主节点"))
+            }
+            Opinion::Suspected | Opinion::Failed => Some(tr!(self.lang, "it runs", "它在运行")),
             Opinion::Unknown | Opinion::Stranger => None,
             Opinion::Fine => {
                 let master = self.master_of(node)?;
                 let is_right =
                     belief.role == Role::Replica && belief.master.is_none_or(|it| it == master);
-                if is_right { None } else { Some(Correction::ReplicaOf(master)) }
+                if is_right {
+                    return None;
+                }
+                let master = self.name(master);
+                Some(tr!(self.lang, "it copies {master}", "它在复制 {master}"))
             }
         }
     }

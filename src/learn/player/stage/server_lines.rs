@@ -6,134 +6,115 @@ use crate::learn::player::panels::Ink;
 use crate::trace::HostId;
 use crate::world::probe::view::{Opinion, Process};
 
-/// A line in the box of a running server.
-enum ServerLine {
-    VotedFor(usize),
-    /// It has answered MOVED or ASK.
-    Redirected {
-        word: &'static str,
-        to: usize,
-    },
-    GotRetry,
-    Knows(KnownNodes),
-    Refuses,
-    Replaced {
-        by: usize,
-    },
-    Suspects(Vec<usize>),
-    SeesFailed(Vec<usize>),
-    Keys(u64),
-    CopiedKeys(u64),
-    Slots(u64),
-    NoSlots,
-    Syncing,
-    Behind {
-        bytes: u64,
-    },
-    Link(MasterLink),
-}
-
-/// How many others a cluster node knows.
-enum KnownNodes {
-    Nobody,
-    One,
-    /// It knows all others, but belongs to no shard.
-    All(usize),
-    Several(usize),
-}
-
-enum MasterLink {
-    Up,
-    Connecting,
-    Down,
-}
-
-/// What the others make of a node that is silent or cut off.
-enum Reputation {
-    ReplacedBy(usize),
-    Failed,
-    Suspected,
-    Loading,
-    NotYetSdown,
-    NotYetSuspected,
-    /// Nobody watches it.
-    Unwatched,
-}
-
 impl Scene<'_> {
     pub(super) fn master_lines(&self, node: usize) -> Vec<Phrase> {
-        let mut lines = Vec::from_iter(self.voted_for(node).map(ServerLine::VotedFor));
+        let mut lines = Vec::new();
+        if let Some(candidate) = self.voted_for(node) {
+            lines.push(self.vote_line(self.name(candidate)));
+        }
         lines.extend(self.redirection_line(node));
-        lines.extend(self.known_nodes(node).map(ServerLine::Knows));
+        lines.extend(self.known_nodes(node));
         if self.is_refusing(node) {
-            lines.push(ServerLine::Refuses);
+            let text = tr!(self.lang, "refuses commands", "拒绝命令");
+            lines.push(Phrase::new(text, Ink::Bad).or(tr!(self.lang, "refuses", "拒绝")));
         }
         if let Some(by) = self.successor(node) {
-            lines.push(ServerLine::Replaced { by });
+            lines.push(self.replacement_line(by));
         }
         lines.extend(self.suspicion_line(node));
         let slots = self.node(node).slots;
-        let keys = self.shown_keys(node).map(ServerLine::Keys);
+        let keys = self.shown_keys(node).map(|keys| Phrase::new(self.key_count(keys), Ink::Text));
         if slots > 0 {
             lines.extend(keys);
-            lines.push(ServerLine::Slots(slots.into()));
+            lines.push(self.slot_count(slots.into()));
         } else if self.is_cluster() && lines.is_empty() {
-            lines.push(ServerLine::NoSlots);
+            lines.push(Phrase::new(tr!(self.lang, "no slots", "没有槽"), Ink::Faint));
         } else {
             lines.extend(keys);
         }
-        lines.into_iter().map(|line| self.describe_line(node, line)).collect()
+        lines
     }
 
     pub(super) fn replica_lines(&self, node: usize) -> Vec<Phrase> {
         let mut lines = Vec::from_iter(self.redirection_line(node));
         if self.lanes.at(node, self.now()).syncing {
-            lines.push(ServerLine::Syncing);
+            let text = tr!(self.lang, "loading a full copy", "正在全量同步");
+            lines.push(Phrase::new(text, Ink::Accent).or(tr!(self.lang, "syncing", "同步中")));
         } else if let Some(bytes) = self.lasting_lag(node) {
-            lines.push(ServerLine::Behind { bytes });
+            let text = self.lag_text(bytes);
+            lines.push(Phrase::new(text, Ink::Warn).or(tr!(self.lang, "behind", "落后")));
         }
         lines.extend(self.suspicion_line(node));
-        lines.push(ServerLine::Link(self.master_link(node)));
-        lines.extend(self.shown_keys(node).map(ServerLine::CopiedKeys));
-        lines.into_iter().map(|line| self.describe_line(node, line)).collect()
+        lines.push(self.link_line(node));
+        if let Some(keys) = self.shown_keys(node) {
+            lines.push(Phrase::new(self.key_count(keys), Ink::Faint));
+        }
+        lines
     }
 
     /// Says what the others make of a node that is silent or cut off.
     pub(super) fn opinion_line(&self, node: usize) -> Option<Phrase> {
-        self.reputation(node).map(|reputation| self.describe_reputation(reputation))
-    }
-
-    fn reputation(&self, node: usize) -> Option<Reputation> {
         if let Some(successor) = self.successor(node) {
-            return Some(Reputation::ReplacedBy(successor));
+            return Some(self.replacement_line(successor));
         }
         let view = self.node(node);
         Some(match view.opinion {
-            Opinion::Failed => Reputation::Failed,
-            Opinion::Suspected => Reputation::Suspected,
-            _ if view.process == Process::Starting => Reputation::Loading,
+            Opinion::Failed => {
+                let (verdict, ink) = self.verdict(Opinion::Failed);
+                let text = if self.is_cluster() {
+                    tr!(self.lang, "{verdict}: masters agree", "{verdict}：主节点已认定")
+                } else {
+                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：客观下线")
+                };
+                Phrase::new(text, ink).or(verdict)
+            }
+            Opinion::Suspected => {
+                let (verdict, ink) = self.verdict(Opinion::Suspected);
+                let text = if self.is_cluster() {
+                    tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线")
+                } else {
+                    tr!(self.lang, "{verdict}: suspected", "{verdict}：主观下线")
+                };
+                Phrase::new(text, ink).or(verdict)
+            }
+            _ if view.process == Process::Starting => {
+                Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn)
+            }
             _ if self.is_responsive(node) => return None,
-            _ if self.is_cluster() => Reputation::NotYetSuspected,
-            _ if self.world.plan.has_sentinels() => Reputation::NotYetSdown,
-            _ => Reputation::Unwatched,
+            _ if self.is_cluster() => {
+                let text = tr!(self.lang, "not yet suspected", "还没被怀疑");
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "silent", "无响应"))
+            }
+            _ if self.world.plan.has_sentinels() => {
+                Phrase::new(tr!(self.lang, "not yet SDOWN", "尚未判定下线"), Ink::Warn)
+            }
+            _ => Phrase::new(tr!(self.lang, "no reply", "没有响应"), Ink::Bad),
         })
     }
 
-    fn redirection_line(&self, node: usize) -> Option<ServerLine> {
+    fn redirection_line(&self, node: usize) -> Option<Phrase> {
         let redirections = self.redirections();
         if let Some(redirection) = redirections.iter().find(|it| it.from == node) {
-            return Some(ServerLine::Redirected { word: redirection.word, to: redirection.to });
+            let word = redirection.word;
+            let target = self.name(redirection.to);
+            let text = tr!(self.lang, "{word}: go to {target}", "{word}：去找 {target}");
+            return Some(Phrase::new(text, Ink::Warn).or(word));
         }
         let is_asked_again = redirections.iter().any(|it| it.to == node && it.is_retried);
-        is_asked_again.then_some(ServerLine::GotRetry)
+        if !is_asked_again {
+            return None;
+        }
+        let text = tr!(self.lang, "gets the second try", "收到重发的请求");
+        Some(Phrase::new(text, Ink::Good).or(tr!(self.lang, "2nd try", "重发")))
     }
 
     /// Returns `None` if the node serves slots, or is part of a shard and knows all others.
-    fn known_nodes(&self, node: usize) -> Option<KnownNodes> {
+    fn known_nodes(&self, node: usize) -> Option<Phrase> {
         let table_size = self.world.bus(HostId::new(node))?.nodes.order().len();
         let others = table_size - 1;
         if others == 0 {
-            return Some(KnownNodes::Nobody);
+            let text = tr!(self.lang, "knows nobody", "不认识任何节点");
+            return Some(Phrase::new(text, Ink::Warn).or(tr!(self.lang, "alone", "孤立")));
         }
         let buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
         let largest_table = buses.map(|bus| bus.nodes.order().len()).max();
@@ -144,25 +125,59 @@ impl Scene<'_> {
             return None;
         }
         Some(match others {
-            1 => KnownNodes::One,
-            _ if knows_all => KnownNodes::All(others),
-            _ => KnownNodes::Several(others),
+            1 => {
+                let text = tr!(self.lang, "knows 1 other", "认识 1 个节点");
+                Phrase::new(text, Ink::Text).or(self.knows(1))
+            }
+            _ if knows_all => {
+                let forms = [
+                    tr!(
+                        self.lang,
+                        "no slots, knows {others} others",
+                        "没有槽，认识 {others} 个节点"
+                    ),
+                    tr!(self.lang, "no slots, knows {others}", "无槽，认识 {others} 个"),
+                    tr!(self.lang, "no slots", "没有槽"),
+                ];
+                Phrase::of(forms, Ink::Text)
+            }
+            _ => {
+                let text = tr!(self.lang, "knows {others} others", "认识 {others} 个节点");
+                Phrase::new(text, Ink::Text).or(self.knows(others))
+            }
         })
     }
 
-    /// Returns the nodes that this one suspects, or else has declared failed, unless all are
+    /// Names the nodes that this one suspects, or else has declared failed, unless all are
     /// replaced. A node that does not run has that verdict in its own box.
-    fn suspicion_line(&self, node: usize) -> Option<ServerLine> {
+    fn suspicion_line(&self, node: usize) -> Option<Phrase> {
         if self.view.nodes.iter().all(|other| other.doubts == 0) {
             return None;
         }
         let nodes = self.open_doubts(node, Opinion::Suspected);
         if !nodes.is_empty() {
-            return Some(ServerLine::Suspects(nodes));
+            let names = self.names(&nodes);
+            let count = nodes.len();
+            let forms = [
+                tr!(self.lang, "suspects {names}", "怀疑 {names}"),
+                tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
+                tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
+                tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
+            ];
+            return Some(Phrase::of(forms, Ink::Warn));
         }
         let mut failed = self.open_doubts(node, Opinion::Failed);
         failed.retain(|&other| self.is_responsive(other));
-        (!failed.is_empty()).then_some(ServerLine::SeesFailed(failed))
+        if failed.is_empty() {
+            return None;
+        }
+        let names = self.names(&failed);
+        let count = failed.len();
+        let forms = [
+            tr!(self.lang, "sees {names} as FAIL", "认为 {names} 已下线"),
+            tr!(self.lang, "sees {count} FAIL", "{count} 个已下线"),
+        ];
+        Some(Phrase::of(forms, Ink::Bad))
     }
 
     /// Returns the nodes of which `holder` has this opinion, unless all have been replaced.
@@ -201,151 +216,34 @@ impl Scene<'_> {
         (behind > 0 && self.is_lagging(replica, self.master_of(replica)?)).then_some(behind)
     }
 
-    fn master_link(&self, replica: usize) -> MasterLink {
-        if self.node(replica).link == Some(true) {
-            MasterLink::Up
-        } else if self.master_of(replica).is_some_and(|master| !self.is_lagging(replica, master)) {
-            MasterLink::Connecting
-        } else {
-            MasterLink::Down
-        }
-    }
-
-    fn describe_line(&self, node: usize, line: ServerLine) -> Phrase {
-        match line {
-            ServerLine::VotedFor(candidate) => self.vote_line(self.name(candidate)),
-            ServerLine::Redirected { word, to } => {
-                let target = self.name(to);
-                let text = tr!(self.lang, "{word}: go to {target}", "{word}：去找 {target}");
-                Phrase::new(text, Ink::Warn).or(word)
-            }
-            ServerLine::GotRetry => {
-                let text = tr!(self.lang, "gets the second try", "收到重发的请求");
-                Phrase::new(text, Ink::Good).or(tr!(self.lang, "2nd try", "重发"))
-            }
-            ServerLine::Knows(known) => self.describe_known_nodes(known),
-            ServerLine::Refuses => {
-                let text = tr!(self.lang, "refuses commands", "拒绝命令");
-                Phrase::new(text, Ink::Bad).or(tr!(self.lang, "refuses", "拒绝"))
-            }
-            ServerLine::Replaced { by } => self.describe_reputation(Reputation::ReplacedBy(by)),
-            ServerLine::Suspects(nodes) => {
-                let names = self.names(&nodes);
-                let count = nodes.len();
-                let forms = [
-                    tr!(self.lang, "suspects {names}", "怀疑 {names}"),
-                    tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
-                    tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
-                    tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-            ServerLine::SeesFailed(nodes) => {
-                let names = self.names(&nodes);
-                let count = nodes.len();
-                let forms = [
-                    tr!(self.lang, "sees {names} as FAIL", "认为 {names} 已下线"),
-                    tr!(self.lang, "sees {count} FAIL", "{count} 个已下线"),
-                ];
-                Phrase::of(forms, Ink::Bad)
-            }
-            ServerLine::Keys(keys) => Phrase::new(self.key_count(keys), Ink::Text),
-            ServerLine::CopiedKeys(keys) => Phrase::new(self.key_count(keys), Ink::Faint),
-            ServerLine::Slots(slots) => self.slot_count(slots),
-            ServerLine::NoSlots => Phrase::new(tr!(self.lang, "no slots", "没有槽"), Ink::Faint),
-            ServerLine::Syncing => {
-                let text = tr!(self.lang, "loading a full copy", "正在全量同步");
-                Phrase::new(text, Ink::Accent).or(tr!(self.lang, "syncing", "同步中"))
-            }
-            ServerLine::Behind { bytes } => {
-                Phrase::new(self.lag_text(bytes), Ink::Warn).or(tr!(self.lang, "behind", "落后"))
-            }
-            ServerLine::Link(link) => self.describe_link(node, link),
-        }
-    }
-
-    fn describe_known_nodes(&self, known: KnownNodes) -> Phrase {
-        match known {
-            KnownNodes::Nobody => {
-                let text = tr!(self.lang, "knows nobody", "不认识任何节点");
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "alone", "孤立"))
-            }
-            KnownNodes::One => {
-                let text = tr!(self.lang, "knows 1 other", "认识 1 个节点");
-                Phrase::new(text, Ink::Text).or(self.knows(1))
-            }
-            KnownNodes::All(known) => {
-                let forms = [
-                    tr!(self.lang, "no slots, knows {known} others", "没有槽，认识 {known} 个节点"),
-                    tr!(self.lang, "no slots, knows {known}", "无槽，认识 {known} 个"),
-                    tr!(self.lang, "no slots", "没有槽"),
-                ];
-                Phrase::of(forms, Ink::Text)
-            }
-            KnownNodes::Several(known) => {
-                let text = tr!(self.lang, "knows {known} others", "认识 {known} 个节点");
-                Phrase::new(text, Ink::Text).or(self.knows(known))
-            }
-        }
-    }
-
-    fn describe_link(&self, replica: usize, link: MasterLink) -> Phrase {
+    fn link_line(&self, replica: usize) -> Phrase {
         let name = self.node(replica).master.as_deref().unwrap_or_default();
-        let forms = match link {
-            MasterLink::Up => [
+        let forms = if self.node(replica).link == Some(true) {
+            [
                 tr!(self.lang, "copy of {name}", "{name} 的副本"),
                 tr!(self.lang, "of {name}", "复制 {name}"),
-            ],
-            MasterLink::Connecting => [
+            ]
+        } else if self.master_of(replica).is_some_and(|master| !self.is_lagging(replica, master)) {
+            [
                 tr!(self.lang, "connecting to {name}", "正在连接 {name}"),
                 tr!(self.lang, "connecting", "连接中"),
-            ],
-            MasterLink::Down => [
+            ]
+        } else {
+            [
                 tr!(self.lang, "no link to {name}", "与 {name} 断开"),
                 tr!(self.lang, "no link", "断开"),
-            ],
+            ]
         };
         Phrase::of(forms, Ink::Faint)
     }
 
-    fn describe_reputation(&self, reputation: Reputation) -> Phrase {
-        match reputation {
-            Reputation::ReplacedBy(successor) => {
-                let successor = self.name(successor);
-                let forms = [
-                    tr!(self.lang, "replaced by {successor}", "由 {successor} 接替"),
-                    tr!(self.lang, "now {successor}", "{successor} 接替"),
-                ];
-                Phrase::of(forms, Ink::Faint)
-            }
-            Reputation::Failed => {
-                let (verdict, ink) = self.verdict(Opinion::Failed);
-                let text = if self.is_cluster() {
-                    tr!(self.lang, "{verdict}: masters agree", "{verdict}：主节点已认定")
-                } else {
-                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：客观下线")
-                };
-                Phrase::new(text, ink).or(verdict)
-            }
-            Reputation::Suspected => {
-                let (verdict, ink) = self.verdict(Opinion::Suspected);
-                let text = if self.is_cluster() {
-                    tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线")
-                } else {
-                    tr!(self.lang, "{verdict}: suspected", "{verdict}：主观下线")
-                };
-                Phrase::new(text, ink).or(verdict)
-            }
-            Reputation::Loading => Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn),
-            Reputation::NotYetSdown => {
-                Phrase::new(tr!(self.lang, "not yet SDOWN", "尚未判定下线"), Ink::Warn)
-            }
-            Reputation::NotYetSuspected => {
-                let text = tr!(self.lang, "not yet suspected", "还没被怀疑");
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "silent", "无响应"))
-            }
-            Reputation::Unwatched => Phrase::new(tr!(self.lang, "no reply", "没有响应"), Ink::Bad),
-        }
+    fn replacement_line(&self, successor: usize) -> Phrase {
+        let successor = self.name(successor);
+        let forms = [
+            tr!(self.lang, "replaced by {successor}", "由 {successor} 接替"),
+            tr!(self.lang, "now {successor}", "{successor} 接替"),
+        ];
+        Phrase::of(forms, Ink::Faint)
     }
 
     pub(super) fn lag_text(&self, bytes: u64) -> String {
