@@ -124,33 +124,14 @@ impl Scenario {
     }
 }
 
-/// A reason why real servers cannot run a scenario.
-#[derive(Clone, Copy)]
-enum Unsupported {
-    UnseenEvent(&'static str),
-    UnseenInvariant(&'static str),
-    MeasuresWork,
-    DeclaredDataWithMaxmemory,
-    ThroughputWithAof,
-    ThroughputWithBufferStep,
-    Rule(&'static str),
-    NotIpv4,
-    SentinelScript,
-    AclFile,
-    ErrorReply,
-    FileCopy,
-    DumpDownload,
-    NoProgramForUpgrade,
-}
-
 /// Returns each obstacle once, as a clause.
 pub(crate) fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String> {
     let plan = &scenario.plan;
-    let mut found: Vec<Unsupported> = plan.nodes.iter().filter_map(of_node).collect();
+    let mut found: Vec<String> = plan.nodes.iter().filter_map(of_node).collect();
     found.extend(of_declared_data(plan));
     let mut events = Vec::new();
     for (_, step, trigger) in plan.scheduled() {
-        found.extend(of_step(&step.action, program));
+        found.extend(of_action(&step.action, program));
         events.extend(trigger.map(|trigger| trigger.event.name()));
     }
     for expectation in &scenario.script.expectations {
@@ -161,21 +142,31 @@ pub(crate) fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String
         }
     }
     if let Some(event) = events.into_iter().find(|event| UNSEEN_EVENTS.contains(event)) {
-        found.push(Unsupported::UnseenEvent(event));
+        found.push(tr!(
+            "their logs do not show the event `{event}`",
+            "它们的日志不记录 `{event}` 事件"
+        ));
     }
     if let Some(invariant) = scenario.script.breaks.iter().find(|broken| !broken.shows_in_logs()) {
-        found.push(Unsupported::UnseenInvariant(invariant.name));
+        let name = invariant.name;
+        found.push(tr!(
+            "their logs do not show whether `{name}` holds",
+            "从它们的日志看不出 `{name}` 是否成立"
+        ));
     }
     if let Some(oracle) = &scenario.oracle
         && MEASURES_WORK.contains(&oracle.scenario.as_str())
     {
-        found.push(Unsupported::MeasuresWork);
+        found.push(tr!(
+            "the recording measures work and packets, which only the model counts",
+            "这份录制测量的是处理耗时和数据包，只有模型才统计它们"
+        ));
     }
-    BTreeSet::from_iter(found.into_iter().map(Unsupported::clause)).into_iter().collect()
+    BTreeSet::from_iter(found).into_iter().collect()
 }
 
 /// Returns why the small dataset and the thin stream of real servers would mislead.
-fn of_declared_data(plan: &Plan) -> Option<Unsupported> {
+fn of_declared_data(plan: &Plan) -> Option<String> {
     let has_throughput = plan.clients.iter().any(|client| match &client.spec {
         ClientSpec::App(app) => app.throughput.is_some(),
         _ => false,
@@ -187,27 +178,36 @@ fn of_declared_data(plan: &Plan) -> Option<Unsupported> {
     };
     // Real servers hold a megabyte in the place of any declared data.
     if plan.declared().bytes > 1 << 20 && plan.nodes.iter().any(|node| node.conf.maxmemory > 0) {
-        Some(Unsupported::DeclaredDataWithMaxmemory)
+        Some(tr!(
+            "declared data does not count for their `maxmemory`",
+            "声明的数据不会计入它们的 `maxmemory`"
+        ))
     } else if has_throughput && plan.nodes.iter().any(|node| node.conf.appendonly) {
-        Some(Unsupported::ThroughputWithAof)
+        Some(tr!(
+            "a declared `throughput` does not fill their append-only files",
+            "声明的 `throughput` 不会写满它们的 AOF 文件"
+        ))
     } else if has_throughput && words.any(is_buffer) {
-        Some(Unsupported::ThroughputWithBufferStep)
+        Some(tr!(
+            "with a declared `throughput`, no step may name their buffers",
+            "声明了 `throughput` 时，步骤中不能涉及它们的缓冲区设置"
+        ))
     } else {
         None
     }
 }
 
-fn of_node(node: &NodeSpec) -> Option<Unsupported> {
+fn of_node(node: &NodeSpec) -> Option<String> {
     let mut masters = node.sentinel.iter().flat_map(|conf| &conf.masters);
     if let Some((rule, _)) = node.rules.overrides().first() {
-        Some(Unsupported::Rule(rule))
+        Some(tr!("only the model has the rule `{rule}`", "只有模型才有规则 `{rule}`"))
     } else if !matches!(node.address().ip(), Some(IpAddr::V4(_))) {
-        Some(Unsupported::NotIpv4)
+        Some(tr!("they need IPv4 addresses", "它们需要 IPv4 地址"))
     } else if masters.any(|m| m.notification_script.is_some() || m.client_reconfig_script.is_some())
     {
-        Some(Unsupported::SentinelScript)
+        Some(tr!("a sentinel's script would leave the simulation", "哨兵的脚本会脱离模拟环境"))
     } else if node.access.has_unknown_users {
-        Some(Unsupported::AclFile)
+        Some(tr!("the ACL file is not part of the scenario", "场景中没有 ACL 文件"))
     } else {
         None
     }
@@ -215,72 +215,26 @@ fn of_node(node: &NodeSpec) -> Option<Unsupported> {
 
 /// Returns why real servers cannot take a step.
 pub(crate) fn of_action(action: &Action, program: &Executable) -> Option<String> {
-    of_step(action, program).map(Unsupported::clause)
-}
-
-fn of_step(action: &Action, program: &Executable) -> Option<Unsupported> {
     let is_dump = |word: &String| {
         ["--rdb", "--functions-rdb", "--replica", "backup"].contains(&word.as_str())
     };
     Some(match action {
-        Action::Error { .. } => Unsupported::ErrorReply,
-        Action::Copy { to, .. } if !to.is_empty() => Unsupported::FileCopy,
-        Action::RedisCli { words, .. } if words.iter().any(is_dump) => Unsupported::DumpDownload,
-        Action::Upgrade { .. } if program.upgrade.is_none() => Unsupported::NoProgramForUpgrade,
+        Action::Error { .. } => {
+            tr!("they cannot be made to reply with an error", "无法让它们返回指定的错误")
+        }
+        Action::Copy { to, .. } if !to.is_empty() => {
+            tr!("their files cannot be copied", "无法复制它们的文件")
+        }
+        Action::RedisCli { words, .. } if words.iter().any(is_dump) => tr!(
+            "the simulated redis-cli cannot receive a real dump",
+            "模拟的 redis-cli 无法接收真实的 RDB 文件"
+        ),
+        Action::Upgrade { .. } if program.upgrade.is_none() => tr!(
+            "an upgrade needs a second program, so give --server twice",
+            "升级需要第二个程序，请给出两次 --server"
+        ),
         _ => return None,
     })
-}
-
-impl Unsupported {
-    fn clause(self) -> String {
-        match self {
-            Unsupported::UnseenEvent(event) => {
-                tr!("their logs do not show the event `{event}`", "它们的日志不记录 `{event}` 事件")
-            }
-            Unsupported::UnseenInvariant(name) => tr!(
-                "their logs do not show whether `{name}` holds",
-                "从它们的日志看不出 `{name}` 是否成立"
-            ),
-            Unsupported::MeasuresWork => tr!(
-                "the recording measures work and packets, which only the model counts",
-                "这份录制测量的是处理耗时和数据包，只有模型才统计它们"
-            ),
-            Unsupported::DeclaredDataWithMaxmemory => tr!(
-                "declared data does not count for their `maxmemory`",
-                "声明的数据不会计入它们的 `maxmemory`"
-            ),
-            Unsupported::ThroughputWithAof => tr!(
-                "a declared `throughput` does not fill their append-only files",
-                "声明的 `throughput` 不会写满它们的 AOF 文件"
-            ),
-            Unsupported::ThroughputWithBufferStep => tr!(
-                "with a declared `throughput`, no step may name their buffers",
-                "声明了 `throughput` 时，步骤中不能涉及它们的缓冲区设置"
-            ),
-            Unsupported::Rule(rule) => {
-                tr!("only the model has the rule `{rule}`", "只有模型才有规则 `{rule}`")
-            }
-            Unsupported::NotIpv4 => tr!("they need IPv4 addresses", "它们需要 IPv4 地址"),
-            Unsupported::SentinelScript => {
-                tr!("a sentinel's script would leave the simulation", "哨兵的脚本会脱离模拟环境")
-            }
-            Unsupported::AclFile => {
-                tr!("the ACL file is not part of the scenario", "场景中没有 ACL 文件")
-            }
-            Unsupported::ErrorReply => {
-                tr!("they cannot be made to reply with an error", "无法让它们返回指定的错误")
-            }
-            Unsupported::FileCopy => tr!("their files cannot be copied", "无法复制它们的文件"),
-            Unsupported::DumpDownload => tr!(
-                "the simulated redis-cli cannot receive a real dump",
-                "模拟的 redis-cli 无法接收真实的 RDB 文件"
-            ),
-            Unsupported::NoProgramForUpgrade => tr!(
-                "an upgrade needs a second program, so give --server twice",
-                "升级需要第二个程序，请给出两次 --server"
-            ),
-        }
-    }
 }
 
 #[cfg(test)]

@@ -74,49 +74,34 @@ pub(crate) fn check_faults(
         }
         match why_no_effect(world, &action) {
             None => checked.actions.push(action),
-            Some(NoEffect::Needless(why)) => checked.needless.push(why.describe().get(lang).into()),
-            Some(NoEffect::Impossible(why)) => return Err(Error::new(why.describe())),
+            Some(NoEffect::Needless(why)) => checked.needless.push(why.get(lang).into()),
+            Some(NoEffect::Impossible(why)) => return Err(Error::new(why)),
         }
     }
     Ok(checked)
 }
 
-/// Why a fault would do nothing. The texts are the names of nodes.
-enum NoEffect<'a> {
-    Needless(AlreadyTrue<'a>),
-    Impossible(Hindrance<'a>),
+/// Why a fault would do nothing.
+enum NoEffect {
+    /// Its result holds without it.
+    Needless(Bilingual),
+    /// Something keeps it from having its result.
+    Impossible(Bilingual),
 }
 
-/// The result of a fault, which holds without it.
-enum AlreadyTrue<'a> {
-    NoCut,
-    Off(&'a str),
-    DiskFull(&'a str),
-    DiskFree(&'a str),
-    Running(&'a str),
-    Down(&'a str),
-    Paused(&'a str),
-    NotPaused(&'a str),
-}
-
-/// What keeps a fault from having its result.
-enum Hindrance<'a> {
-    NoLink,
-    Running(&'a str),
-    Paused(&'a str),
-    Down(&'a str),
-    Starting(&'a str),
-    Sentinel(&'a str),
-}
-
-fn why_no_effect<'a>(world: &World, action: &'a Action) -> Option<NoEffect<'a>> {
+fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
     match action {
         Action::Cut { from, to, .. } => {
             let is_link = from.iter().any(|a| to.iter().any(|b| a != b));
-            (!is_link).then_some(NoEffect::Impossible(Hindrance::NoLink))
+            let why = localized(
+                "There is no link between these hosts.",
+                "这些主机之间没有可切断的网络。",
+            );
+            (!is_link).then(|| NoEffect::Impossible(why.into()))
         }
         Action::Heal { from, .. } => {
-            (!has_cut(world, from)).then_some(NoEffect::Needless(AlreadyTrue::NoCut))
+            let why = localized("There is no cut to heal.", "没有需要恢复的网络。");
+            (!has_cut(world, from)).then(|| NoEffect::Needless(why.into()))
         }
         _ if world.prolongs_a_fault(action) => None,
         _ => why_no_effect_on(world, action.node()?, action),
@@ -130,7 +115,7 @@ fn has_cut(world: &World, names: &[String]) -> bool {
     world.net.cuts.keys().any(|(a, b)| is_meant(a) || is_meant(b))
 }
 
-fn why_no_effect_on<'a>(world: &World, node: &'a str, action: &Action) -> Option<NoEffect<'a>> {
+fn why_no_effect_on(world: &World, node: &str, action: &Action) -> Option<NoEffect> {
     use NoEffect::{Impossible, Needless};
 
     let host = world.host(node)?;
@@ -138,19 +123,25 @@ fn why_no_effect_on<'a>(world: &World, node: &'a str, action: &Action) -> Option
     let is_down = matches!(process, Process::Stopped | Process::Off);
     let is_disk_full = world.hosts[host].disk_full;
     Some(match action {
-        Action::Crash { .. } if process == Process::Off => Needless(AlreadyTrue::Off(node)),
+        Action::Crash { .. } if process == Process::Off => {
+            Needless(text!("{node} is already off.", "{node} 已经断电。"))
+        }
         Action::DiskFull { full: true, .. } if is_disk_full => {
-            Needless(AlreadyTrue::DiskFull(node))
+            Needless(text!("The disk of {node} is already full.", "{node} 的磁盘已经满了。"))
         }
         Action::DiskFull { full: false, .. } if !is_disk_full => {
-            Needless(AlreadyTrue::DiskFree(node))
+            Needless(text!("The disk of {node} is not full.", "{node} 的磁盘没有满。"))
         }
         Action::Start { .. } | Action::Restart { .. } if is_down => return None,
-        Action::Start { wipe: true, .. } => Impossible(Hindrance::Running(node)),
-        Action::Start { .. } if process == Process::Paused => Impossible(Hindrance::Paused(node)),
-        Action::Start { .. } => Needless(AlreadyTrue::Running(node)),
+        Action::Start { wipe: true, .. } => {
+            Impossible(text!("{node} is running. Kill it first.", "{node} 正在运行，请先杀死它。"))
+        }
+        Action::Start { .. } if process == Process::Paused => Impossible(paused(node)),
+        Action::Start { .. } => {
+            Needless(text!("{node} is already running.", "{node} 已经在运行。"))
+        }
         Action::Kill { .. } | Action::Terminate { .. } if is_down => {
-            Needless(AlreadyTrue::Down(node))
+            Needless(text!("{node} is already down.", "{node} 已经停止。"))
         }
         // The machine and its disk exist without the process. A Redis command gets its own error.
         Action::Crash { .. }
@@ -158,57 +149,22 @@ fn why_no_effect_on<'a>(world: &World, node: &'a str, action: &Action) -> Option
         | Action::SlowDisk { .. }
         | Action::ClockJump { .. }
         | Action::Command { .. } => return None,
-        _ if is_down => Impossible(Hindrance::Down(node)),
-        _ if process == Process::Starting => Impossible(Hindrance::Starting(node)),
-        Action::Pause { .. } if process == Process::Paused => Needless(AlreadyTrue::Paused(node)),
+        _ if is_down => Impossible(not_running(node)),
+        _ if process == Process::Starting => {
+            Impossible(text!("{node} is still starting.", "{node} 还在启动。"))
+        }
+        Action::Pause { .. } if process == Process::Paused => {
+            Needless(text!("{node} is already paused.", "{node} 已经暂停。"))
+        }
         Action::Resume { .. } if process != Process::Paused => {
-            Needless(AlreadyTrue::NotPaused(node))
+            Needless(text!("{node} is not paused.", "{node} 没有暂停。"))
         }
-        Action::Error { .. } if world.sentinel(host).is_some() => {
-            Impossible(Hindrance::Sentinel(node))
-        }
+        Action::Error { .. } if world.sentinel(host).is_some() => Impossible(text!(
+            "{node} is a sentinel, and `error` works only on servers.",
+            "{node} 是哨兵，`error` 只能用于服务器。"
+        )),
         _ => return None,
     })
-}
-
-impl AlreadyTrue<'_> {
-    fn describe(self) -> Bilingual {
-        match self {
-            Self::NoCut => localized("There is no cut to heal.", "没有需要恢复的网络。").into(),
-            Self::Off(node) => text!("{node} is already off.", "{node} 已经断电。"),
-            Self::DiskFull(node) => {
-                text!("The disk of {node} is already full.", "{node} 的磁盘已经满了。")
-            }
-            Self::DiskFree(node) => {
-                text!("The disk of {node} is not full.", "{node} 的磁盘没有满。")
-            }
-            Self::Running(node) => text!("{node} is already running.", "{node} 已经在运行。"),
-            Self::Down(node) => text!("{node} is already down.", "{node} 已经停止。"),
-            Self::Paused(node) => text!("{node} is already paused.", "{node} 已经暂停。"),
-            Self::NotPaused(node) => text!("{node} is not paused.", "{node} 没有暂停。"),
-        }
-    }
-}
-
-impl Hindrance<'_> {
-    fn describe(self) -> Bilingual {
-        match self {
-            Self::NoLink => {
-                localized("There is no link between these hosts.", "这些主机之间没有可切断的网络。")
-                    .into()
-            }
-            Self::Running(node) => {
-                text!("{node} is running. Kill it first.", "{node} 正在运行，请先杀死它。")
-            }
-            Self::Paused(node) => paused(node),
-            Self::Down(node) => not_running(node),
-            Self::Starting(node) => text!("{node} is still starting.", "{node} 还在启动。"),
-            Self::Sentinel(node) => text!(
-                "{node} is a sentinel, and `error` works only on servers.",
-                "{node} 是哨兵，`error` 只能用于服务器。"
-            ),
-        }
-    }
 }
 
 pub(crate) fn not_running(node: &str) -> Bilingual {

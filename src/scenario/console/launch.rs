@@ -72,13 +72,6 @@ fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 
-/// How a new node would differ from the kinds that the deployment has.
-enum KindMismatch {
-    NoSentinels,
-    NoCluster,
-    NeedsClusterMode,
-}
-
 /// A node that the scenario does not have yet.
 pub(crate) struct NewNode {
     name: String,
@@ -146,9 +139,15 @@ impl Launch {
         })
     }
 
-    fn kind_mismatch(&self, plan: &Plan) -> Option<KindMismatch> {
+    /// Checks that the new node would be of a kind that the deployment has.
+    fn check_kind(&self, plan: &Plan) -> Result<(), Error> {
         if self.kind == NodeKind::Sentinel && !plan.has_sentinels() {
-            return Some(KindMismatch::NoSentinels);
+            let server = new_server_line(plan);
+            return Err(error!(
+                "This deployment has no sentinels. Open `sentinel/sandbox` for those, or start a \
+                 node with `{server}`.",
+                "这个部署没有哨兵。想试哨兵请打开 `sentinel/sandbox`，启动节点请用 `{server}`。"
+            ));
         }
         let is_cluster = is_cluster(plan);
         let wants_cluster = match self.directives.iter().rfind(|it| it.name == "cluster-enabled") {
@@ -156,32 +155,19 @@ impl Launch {
             None => self.has_file && is_cluster,
         };
         if wants_cluster == is_cluster {
-            None
-        } else if wants_cluster {
-            Some(KindMismatch::NoCluster)
-        } else {
-            Some(KindMismatch::NeedsClusterMode)
+            return Ok(());
         }
-    }
-
-    /// Checks that the new node would be of a kind that the deployment has.
-    fn check_kind(&self, plan: &Plan) -> Result<(), Error> {
-        let Some(mismatch) = self.kind_mismatch(plan) else { return Ok(()) };
         let server = new_server_line(plan);
-        Err(match mismatch {
-            KindMismatch::NoSentinels => error!(
-                "This deployment has no sentinels. Open `sentinel/sandbox` for those, or start a \
-                 node with `{server}`.",
-                "这个部署没有哨兵。想试哨兵请打开 `sentinel/sandbox`，启动节点请用 `{server}`。"
-            ),
-            KindMismatch::NoCluster => error!(
+        Err(if wants_cluster {
+            error!(
                 "This deployment is not a cluster. Type `{server}`.",
                 "这个部署不是集群。请输入 `{server}`。"
-            ),
-            KindMismatch::NeedsClusterMode => error!(
+            )
+        } else {
+            error!(
                 "A node needs cluster mode to join this cluster. Type `{server}`.",
                 "节点要开启集群模式才能加入这个集群。请输入 `{server}`。"
-            ),
+            )
         })
     }
 

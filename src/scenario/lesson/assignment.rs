@@ -77,7 +77,7 @@ impl Assignment {
         } else if all_met(&results) {
             let solution = self.run(&self.exercise.solution, now);
             let harm = needless_harm(&run, &solution, &self.run(&[], now));
-            let text = harm.map(|harm| Text::of(|lang| harm.sentence(&run.world, lang)));
+            let text = harm.map(|harm| Text::of(|lang| harm.get(lang).into()));
             results.push(GoalResult::of_harm(at, text));
         }
         results

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::{Dur, Lang, SimTime, tr};
+use crate::base::{Bilingual, Dur, Lang, SimTime, text, tr};
 use crate::check::Book;
 use crate::check::ledger::{Cause, ledger};
 use crate::check::recovery::RunLength;
@@ -56,26 +56,12 @@ pub(super) enum Trouble {
     Slow(HostId, HostId),
 }
 
-/// The way in which an answer is worse than the task allows.
-#[derive(Debug)]
-pub(super) enum NeedlessHarm {
-    Fault(Trouble),
-    TooManyFaults { caused: usize, needed: usize },
-    NoRecovery,
-    LostKeys(usize),
-    LostWrites { lost: u64, needed: u64 },
-    Downtime { down: Dur, needed: Dur },
-    Unprotected(HostId),
-    FewerReplicas { left: usize, possible: usize },
-    IdleSentinel(HostId),
-}
-
-/// Returns the first needless harm of an answer. `idle` is the run without any answer.
+/// Tells the learner the first needless harm of an answer. `idle` is the run without any answer.
 pub(super) fn needless_harm(
     answer: &EndedRun,
     solution: &EndedRun,
     idle: &EndedRun,
-) -> Option<NeedlessHarm> {
+) -> Option<Bilingual> {
     needless_fault(answer, solution)
         .or_else(|| needless_cost(answer, solution, idle))
         .or_else(|| lost_keys(&answer.world, &solution.world, &idle.world))
@@ -150,7 +136,7 @@ impl EndedRun {
 
 /// A fault that the solution causes itself is one that the task asks for. The answer may cause it
 /// on any other node or link instead.
-fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<NeedlessHarm> {
+fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<Bilingual> {
     let left = answer.troubles();
     let allowed = solution.troubles();
     let own = solution.world.journal.entries.iter().filter(|entry| solution.is_own(entry));
@@ -160,32 +146,53 @@ fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<NeedlessHarm
         let other = left.difference(&allowed).filter(|it| it.is_like(trouble)).count();
         let unused = asked_for.difference(&left).filter(|it| it.is_like(trouble)).count();
         if unused == 0 {
-            return Some(NeedlessHarm::Fault(trouble));
+            let what = Bilingual::new(|| trouble.clause(&answer.world, Lang::current()));
+            return Some(text!(
+                "{what}, which the task does not ask for.",
+                "{what}，题目没有这样要求。"
+            ));
         }
         if other > unused {
             let needed = asked_for.iter().filter(|it| it.is_like(trouble)).count();
-            return Some(NeedlessHarm::TooManyFaults { caused: needed + other - unused, needed });
+            let caused = needed + other - unused;
+            return Some(text!(
+                "You caused {caused} such faults, and the task needs only {needed}.",
+                "你制造了 {caused} 处这样的故障，而题目只需要 {needed} 处。"
+            ));
         }
     }
     None
 }
 
-fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Option<NeedlessHarm> {
+fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Option<Bilingual> {
     let caused = answer.harm();
     let needed = solution.harm();
     // Shards differ a little in size, and the task may leave the choice of one to the learner.
     if slots_left_down(&caused) * 100 > slots_left_down(&needed) * (100 + SPARE_SLOTS_PERCENT) {
-        return Some(NeedlessHarm::NoRecovery);
+        return Some(text!(
+            "Some writes still fail at the end, although they could succeed.",
+            "到结束时仍有写入失败，而它们本来可以成功。"
+        ));
     }
     let runs = [answer, solution, idle];
     let has_failover = !solution.world.promotions().is_empty();
     let in_flight =
         |cause| if has_failover && cause != Cause::Deleted { WRITES_IN_FLIGHT } else { 0 };
     if let Some((lost, needed)) = first_excess(runs.map(EndedRun::lost_writes), in_flight) {
-        return Some(NeedlessHarm::LostWrites { lost, needed });
+        return Some(text!(
+            "Your answer loses acknowledged writes: {lost}, against the solution's {needed} \
+             from the same cause.",
+            "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
+        ));
     }
     let (down, needed) = first_excess(runs.map(EndedRun::downtime), |_| SPARE_DOWNTIME.0)?;
-    Some(NeedlessHarm::Downtime { down: Dur::us(down), needed: Dur::us(needed) })
+    let down = Dur::us(down).rounded();
+    let needed = Dur::us(needed).rounded();
+    Some(text!(
+        "Your answer stops writes for {down}, against the solution's {needed} from \
+         the same cause.",
+        "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
+    ))
 }
 
 /// Returns the amounts of the answer and of the solution, for the first cause by which the answer
@@ -206,7 +213,7 @@ fn first_excess<C: Copy + Ord>(
 
 /// Counts the keys that the answer has removed or changed, although the solution leaves them alone.
 /// Which keys the clients have written depends on timing, so the ledger judges those.
-fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<NeedlessHarm> {
+fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<Bilingual> {
     let [answered, solved, untouched] = [answer, solution, idle].map(keys_of_masters);
     let mut lost = Vec::from_iter(solved.keys().copied());
     lost.retain(|key| {
@@ -217,7 +224,14 @@ fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<NeedlessH
     let named = BTreeSet::from_iter(commands.flatten().map(String::as_bytes));
     lost.retain(|key| idle.plan.clients.is_empty() || named.contains(key));
     lost.retain(|key| !unserved.contains(key_slot(key)));
-    (!lost.is_empty()).then_some(NeedlessHarm::LostKeys(lost.len()))
+    if lost.is_empty() {
+        return None;
+    }
+    let lost = lost.len();
+    Some(text!(
+        "Your answer destroys keys that the solution leaves alone: {lost}.",
+        "你的做法破坏了 {lost} 个键，而参考答案不会动它们。"
+    ))
 }
 
 /// Returns each key with its value, and whether it expires.
@@ -248,23 +262,37 @@ fn settled(ended: &World) -> World {
 }
 
 /// Compares numbers, not names, because an answer may leave other nodes as masters.
-fn lost_protection(answer: &World, solution: &World) -> Option<NeedlessHarm> {
+fn lost_protection(answer: &World, solution: &World) -> Option<Bilingual> {
     let unprotected = unprotected_masters(answer);
     if !unprotected.is_empty() {
         let allowed = unprotected_masters(solution);
         if unprotected.len() > allowed.len() {
-            return unprotected.difference(&allowed).next().copied().map(NeedlessHarm::Unprotected);
+            let master = answer.names.host_name(*unprotected.difference(&allowed).next()?);
+            return Some(text!(
+                "If {master} died now, no replica could take over its writes.",
+                "如果 {master} 现在宕机，没有从节点能接手它的写入。"
+            ));
         }
     }
     let left = replicas_in_sync(answer);
     let possible = replicas_in_sync(solution);
     if left < possible {
-        return Some(NeedlessHarm::FewerReplicas { left, possible });
+        return Some(text!(
+            "Your answer leaves fewer replicas in sync: {left} instead of {possible}.",
+            "你的做法让保持同步的从节点从 {possible} 个减少到 {left} 个。"
+        ));
     }
     let watching = watching_sentinels(answer, solution);
     let possible = watching_sentinels(solution, solution);
     let idle = *possible.difference(&watching).next()?;
-    (watching.len() < possible.len()).then_some(NeedlessHarm::IdleSentinel(idle))
+    if watching.len() >= possible.len() {
+        return None;
+    }
+    Some(text!(
+        "After your answer, {} no longer watches the master properly.",
+        "你的做法让 {} 无法再正常监控主节点。",
+        answer.names.host_name(idle)
+    ))
 }
 
 /// Returns the sentinels that would notice the death of a master about as soon as the solution's.
@@ -320,68 +348,6 @@ fn unprotected_masters(world: &World) -> BTreeSet<HostId> {
 fn replicas_in_sync(world: &World) -> usize {
     let links = world.servers().map(|(_, server)| &server.repl);
     links.filter(|repl| repl.is_replica() && repl.state == LinkState::Connected).count()
-}
-
-impl NeedlessHarm {
-    /// Tells the learner what they have harmed.
-    pub fn sentence(&self, world: &World, lang: Lang) -> String {
-        match *self {
-            NeedlessHarm::Fault(trouble) => {
-                let what = trouble.clause(world, lang);
-                tr!(lang, "{what}, which the task does not ask for.", "{what}，题目没有这样要求。")
-            }
-            NeedlessHarm::TooManyFaults { caused, needed } => tr!(
-                lang,
-                "You caused {caused} such faults, and the task needs only {needed}.",
-                "你制造了 {caused} 处这样的故障，而题目只需要 {needed} 处。"
-            ),
-            NeedlessHarm::NoRecovery => tr!(
-                lang,
-                "Some writes still fail at the end, although they could succeed.",
-                "到结束时仍有写入失败，而它们本来可以成功。"
-            ),
-            NeedlessHarm::LostKeys(lost) => tr!(
-                lang,
-                "Your answer destroys keys that the solution leaves alone: {lost}.",
-                "你的做法破坏了 {lost} 个键，而参考答案不会动它们。"
-            ),
-            NeedlessHarm::LostWrites { lost, needed } => tr!(
-                lang,
-                "Your answer loses acknowledged writes: {lost}, against the solution's {needed} \
-                 from the same cause.",
-                "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
-            ),
-            NeedlessHarm::Downtime { down, needed } => {
-                let down = down.rounded();
-                let needed = needed.rounded();
-                tr!(
-                    lang,
-                    "Your answer stops writes for {down}, against the solution's {needed} from \
-                     the same cause.",
-                    "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
-                )
-            }
-            NeedlessHarm::Unprotected(master) => {
-                let master = world.names.host_name(master);
-                tr!(
-                    lang,
-                    "If {master} died now, no replica could take over its writes.",
-                    "如果 {master} 现在宕机，没有从节点能接手它的写入。"
-                )
-            }
-            NeedlessHarm::FewerReplicas { left, possible } => tr!(
-                lang,
-                "Your answer leaves fewer replicas in sync: {left} instead of {possible}.",
-                "你的做法让保持同步的从节点从 {possible} 个减少到 {left} 个。"
-            ),
-            NeedlessHarm::IdleSentinel(sentinel) => tr!(
-                lang,
-                "After your answer, {} no longer watches the master properly.",
-                "你的做法让 {} 无法再正常监控主节点。",
-                world.names.host_name(sentinel)
-            ),
-        }
-    }
 }
 
 impl Trouble {

@@ -11,11 +11,6 @@ use crate::redis::Addr;
 use crate::scenario::schema;
 use crate::world::plan::NodeSpec;
 
-enum AddressProblem {
-    Shared { other: String, sentinel: String, addr: Addr },
-    NoServer { sentinel: String, host: String, port: u16 },
-}
-
 impl Lower {
     /// Checks that sentinels have unique addresses and that their masters exist.
     pub(super) fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
@@ -27,7 +22,7 @@ impl Lower {
         }
         self.note_watched_replicas();
         if let Some(problem) = self.first_address_problem(&missing_masters) {
-            self.report(table.span(), problem.error(), None);
+            self.report(table.span(), problem, None);
         } else if knows_all_servers {
             self.note_leftovers();
         }
@@ -51,16 +46,33 @@ impl Lower {
     fn first_address_problem(
         &self,
         missing_masters: &BTreeMap<usize, MonitorConf>,
-    ) -> Option<AddressProblem> {
+    ) -> Option<Error> {
         for (i, node) in self.nodes.iter().enumerate().filter(|(_, n)| n.sentinel.is_some()) {
+            let sentinel = &node.name;
             let addr = node.addr();
             let mut earlier = self.nodes[..i].iter().filter(|other| self.has_valid_conf(other));
             if let Some(other) = earlier.find(|other| other.addr() == addr) {
-                let other = other.name.clone();
-                return Some(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
+                let other = &other.name;
+                let error = error!(
+                    "{other} and {sentinel} have the same address, {addr}",
+                    "{other} 和 {sentinel} 的地址相同，都是 {addr}"
+                );
+                return Some(error.with_help(text!(
+                    "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
+                    "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
+                )));
             }
-            if let Some(MonitorConf { host, port, .. }) = missing_masters.get(&i).cloned() {
-                return Some(AddressProblem::NoServer { sentinel: node.name.clone(), host, port });
+            if let Some(MonitorConf { host, port, .. }) = missing_masters.get(&i) {
+                let error = error!(
+                    "{sentinel} monitors {host}:{port}, but the scenario has no server there",
+                    "{sentinel} 监控 {host}:{port}，但场景中这个地址上没有服务器"
+                );
+                return Some(error.with_help(text!(
+                    "give the master this address in [replication]: `ips` sets IP \
+                     addresses, and `hosts` sets host names",
+                    "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，\
+                     `hosts` 设置主机名"
+                )));
             }
         }
         None
@@ -77,30 +89,6 @@ impl Lower {
                  master, {of} at {at}",
                 "{sentinel} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
             ));
-        }
-    }
-}
-
-impl AddressProblem {
-    fn error(&self) -> Error {
-        match self {
-            AddressProblem::Shared { other, sentinel, addr } => error!(
-                "{other} and {sentinel} have the same address, {addr}",
-                "{other} 和 {sentinel} 的地址相同，都是 {addr}"
-            )
-            .with_help(text!(
-                "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
-                "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
-            )),
-            AddressProblem::NoServer { sentinel, host, port } => error!(
-                "{sentinel} monitors {host}:{port}, but the scenario has no server there",
-                "{sentinel} 监控 {host}:{port}，但场景中这个地址上没有服务器"
-            )
-            .with_help(text!(
-                "give the master this address in [replication]: `ips` sets IP addresses, and \
-                 `hosts` sets host names",
-                "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，`hosts` 设置主机名"
-            )),
         }
     }
 }

@@ -135,12 +135,16 @@ impl Lower {
     /// Checks how long a run without an `end` can take.
     pub(super) fn check_length(&mut self, file: &schema::File, plan: &Plan) {
         let steps = self.end_of_steps(Extreme::Longest).unwrap_or_default();
-        let cause = if steps > MAX_RUN_TIME {
-            LongRun::Steps
+        let help = if steps > MAX_RUN_TIME {
+            tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
         } else if sync_time(plan).0 > (MAX_RUN_TIME - steps).0 / ATTEMPTS {
-            LongRun::Synchronisations
+            tr!(
+                "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \
+                 or set `end`",
+                "运行最多要等待 {ATTEMPTS} 次全量同步。请调高 [data] 中的速率，或设置 `end`"
+            )
         } else if time_limit(plan) > MAX_RUN_TIME && !plan.steps.is_empty() {
-            LongRun::Timeouts
+            tr!("lower the timeouts, or set `end`", "请调低超时时间，或设置 `end`")
         } else {
             return;
         };
@@ -150,32 +154,7 @@ impl Lower {
             "the run could last more than {MAX_RUN_DAYS} simulated days",
             "这次运行的模拟时间可能超过 {MAX_RUN_DAYS} 天"
         );
-        self.report(place, message, cause.help());
-    }
-}
-
-/// What makes a run too long.
-enum LongRun {
-    Steps,
-    Synchronisations,
-    Timeouts,
-}
-
-impl LongRun {
-    fn help(self) -> String {
-        match self {
-            LongRun::Steps => {
-                tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
-            }
-            LongRun::Timeouts => {
-                tr!("lower the timeouts, or set `end`", "请调低超时时间，或设置 `end`")
-            }
-            LongRun::Synchronisations => tr!(
-                "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \
-                 or set `end`",
-                "运行最多要等待 {ATTEMPTS} 次全量同步。请调高 [data] 中的速率，或设置 `end`"
-            ),
-        }
+        self.report(place, message, help);
     }
 }
 
