@@ -29,16 +29,6 @@ pub(super) struct Ending<'a> {
     pub directory: Directory,
 }
 
-/// What the last sentence of a verdict is about.
-enum FinalState {
-    Unconfirmed,
-    /// The servers have recovered, but a client has not.
-    ClientStuck,
-    /// There are two masters, but clients reach only the new one.
-    Fenced,
-    Diagnosed,
-}
-
 impl<'a> Ending<'a> {
     pub fn of(world: &'a World) -> Ending<'a> {
         let diagnosis = world.formed_at.map(|_| Diagnosis::of(world));
@@ -129,29 +119,22 @@ impl<'a> Ending<'a> {
         report.blank();
     }
 
-    fn final_state(&self, diagnosis: &Diagnosis) -> FinalState {
+    fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
         let stuck = Account::of(self.world).stuck_clients(self.world);
         let is_stuck = stuck.iter().any(|client| !client.span.is_over);
-        if !self.is_alarming() && are_writes_unconfirmed(self.world) {
-            FinalState::Unconfirmed
-        } else if !self.is_alarming() && (is_stuck || is_client_struggling(self.world)) {
-            FinalState::ClientStuck
-        } else if is_fenced(diagnosis) {
-            FinalState::Fenced
-        } else {
-            FinalState::Diagnosed
-        }
-    }
-
-    fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
-        let verdict = match self.final_state(diagnosis) {
-            FinalState::Unconfirmed => tr!(
+        let verdict = if !self.is_alarming() && are_writes_unconfirmed(self.world) {
+            tr!(
                 "WAIT fails, because a master has too few replicas.",
                 "某个主节点的从节点数量不足，WAIT 无法成功。"
-            ),
-            FinalState::ClientStuck => tr!("the servers accept writes.", "服务器可以接受写入。"),
-            FinalState::Fenced => tr!("clients can write.", "客户端可以写入。"),
-            FinalState::Diagnosed => diagnosis.verdict().to_lowercase(),
+            )
+        } else if !self.is_alarming() && (is_stuck || is_client_struggling(self.world)) {
+            // The servers have recovered, but a client has not.
+            tr!("the servers accept writes.", "服务器可以接受写入。")
+        } else if is_fenced(diagnosis) {
+            // There are two masters, but clients reach only the new one.
+            tr!("clients can write.", "客户端可以写入。")
+        } else {
+            diagnosis.verdict().to_lowercase()
         };
         tr!("At the end, {verdict}", "结束时，{verdict}")
     }

@@ -15,25 +15,6 @@ use crate::support::files::shell_quote;
 use crate::support::report::{Report, Tone, counted};
 use crate::verify::hunt::duel::{Both, Description, Difference, Duel, Origin, Which};
 
-/// The numbers are those of the ways in which a side is worse.
-enum DuelVerdict {
-    Unfinished,
-    NothingCompared,
-    Draw,
-    NewIsWorse(usize),
-    OldIsWorse(usize),
-    Mixed(Both<usize>),
-}
-
-/// What the end of the report suggests.
-enum DuelFollowUp<'a> {
-    CompareSaved(&'a Path),
-    Continue,
-    KeepRuns,
-    SearchFurther,
-    Save,
-}
-
 /// The result of a comparison.
 pub(super) struct DuelSummary<'a> {
     pub args: &'a HuntArgs,
@@ -54,10 +35,8 @@ impl DuelSummary<'_> {
         let mut report = output::report();
         self.add_results(&mut report, bases, pages.as_deref().unwrap_or_default());
         report.blank();
-        if let Ok(saved) = saved
-            && let Some(follow_up) = self.follow_up(saved)
-        {
-            self.add_follow_up(&mut report, follow_up);
+        if let Ok(saved) = saved {
+            self.add_follow_up(&mut report, saved);
         }
         output::show(&report)?;
         saved.and(pages)?;
@@ -189,42 +168,31 @@ impl DuelSummary<'_> {
         add_steps(report, &scenario.plan);
     }
 
-    fn verdict(&self) -> DuelVerdict {
-        match (self.duel.ways(Which::Old), self.duel.ways(Which::New)) {
-            (0, 0) if self.is_unfinished() => DuelVerdict::Unfinished,
-            (0, 0) if !self.has_compared() => DuelVerdict::NothingCompared,
-            (0, 0) => DuelVerdict::Draw,
-            (0, new) => DuelVerdict::NewIsWorse(new),
-            (old, 0) => DuelVerdict::OldIsWorse(old),
-            (old, new) => DuelVerdict::Mixed(Both { old, new }),
-        }
-    }
-
     fn verdict_text(&self) -> String {
         let Both { old, new } = &self.description.names;
         let ways = |count: usize| counted(count, "way", "个方面");
-        match self.verdict() {
-            DuelVerdict::Unfinished => self.unfinished_text(),
-            DuelVerdict::NothingCompared => tr!(
+        match (self.duel.ways(Which::Old), self.duel.ways(Which::New)) {
+            (0, 0) if self.is_unfinished() => self.unfinished_text(),
+            (0, 0) if !self.has_compared() => tr!(
                 "No seed could be compared between {old} and {new}.",
                 "没有种子可用于比较 {old} 和 {new}。"
             ),
-            DuelVerdict::Draw => tr!(
+            (0, 0) => tr!(
                 "{} run: neither {old} nor {new} was clearly worse.",
                 "在 {}中，{old} 和 {new} 都没有明显更差。",
                 self.compared_text()
             ),
-            DuelVerdict::NewIsWorse(count) => {
+            (0, count) => {
                 tr!("{new} is worse than {old} in {}.", "{new} 在 {}不如 {old}。", ways(count))
             }
-            DuelVerdict::OldIsWorse(count) => {
+            (count, 0) => {
                 tr!("{old} is worse than {new} in {}.", "{old} 在 {}不如 {new}。", ways(count))
             }
-            DuelVerdict::Mixed(counts) => tr!(
+            (old_ways, new_ways) => tr!(
                 "{new} is worse than {old} in {}, and better in {}.",
                 "{new} 在 {}不如 {old}，在 {}更好。",
-                ways(counts.new),
-                ways(counts.old)
+                ways(new_ways),
+                ways(old_ways)
             ),
         }
     }
@@ -265,43 +233,29 @@ impl DuelSummary<'_> {
         }
     }
 
-    fn follow_up<'p>(&self, saved: Option<&'p Path>) -> Option<DuelFollowUp<'p>> {
+    /// Suggests what to do next.
+    fn add_follow_up(&self, report: &mut Report, saved: Option<&Path>) {
         let has_folder = self.args.report.is_some();
         if let Some(path) = saved {
-            Some(DuelFollowUp::CompareSaved(path))
+            report.text(tr!("The first is saved. Compare it again:", "第一个已保存。再比较一次："));
+            report.command(self.compare_command(path));
+        } else if self.is_unfinished() && has_folder {
+            report.aside(tr!("The same command continues.", "再次运行同一条命令即可继续。"));
         } else if self.is_unfinished() {
-            Some(if has_folder { DuelFollowUp::Continue } else { DuelFollowUp::KeepRuns })
-        } else if self.duel.differences.is_empty() {
-            Some(DuelFollowUp::SearchFurther)
-        } else {
-            (!has_folder).then_some(DuelFollowUp::Save)
-        }
-    }
-
-    fn add_follow_up(&self, report: &mut Report, follow_up: DuelFollowUp<'_>) {
-        match follow_up {
-            DuelFollowUp::CompareSaved(path) => {
-                report.text(tr!(
-                    "The first is saved. Compare it again:",
-                    "第一个已保存。再比较一次："
-                ));
-                report.command(self.compare_command(path));
-            }
-            DuelFollowUp::Continue => {
-                report.aside(tr!("The same command continues.", "再次运行同一条命令即可继续。"));
-            }
-            DuelFollowUp::KeepRuns => report.aside(tr!(
+            report.aside(tr!(
                 "With --out DIR, the same command continues where it has ended.",
                 "加上 --out DIR 后，同一条命令可以从中断处继续。"
-            )),
-            DuelFollowUp::SearchFurther => report.aside(tr!(
+            ));
+        } else if self.duel.differences.is_empty() {
+            report.aside(tr!(
                 "Search further with --seeds or --for 10m.",
                 "用 --seeds 或 --for 10m 继续搜索。"
-            )),
-            DuelFollowUp::Save => report.aside(tr!(
+            ));
+        } else if !has_folder {
+            report.aside(tr!(
                 "Save the first with --save found.toml, or write reports with --out DIR.",
                 "用 --save found.toml 保存第一个，或用 --out DIR 写出报告。"
-            )),
+            ));
         }
     }
 

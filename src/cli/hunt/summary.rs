@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::HuntArgs;
 use super::reduced::Reduced;
@@ -41,28 +41,6 @@ struct NoveltyRank {
     is_stray: bool,
     is_expected: bool,
     has_precedent: bool,
-}
-
-enum SearchVerdict {
-    NothingRun,
-    /// No seed violates all of the invariants of `--check`.
-    TargetsNotTogether,
-    /// The one invariant of `--check` has no new violation, but some seeds had known ones.
-    NothingNewForTarget,
-    TargetHolds,
-    NothingNew,
-    Violated {
-        invariants: usize,
-    },
-}
-
-/// What the end of the report suggests.
-enum SearchFollowUp<'a> {
-    WatchReport(PathBuf),
-    WatchSaved(&'a Path),
-    Save,
-    Reduce(&'a Hit),
-    SearchFurther,
 }
 
 /// The result of a search.
@@ -144,59 +122,47 @@ impl SearchSummary<'_> {
         self.base.script.breaks.iter().any(|i| i.name == invariant)
     }
 
-    fn verdict(&self, violated: &[ViolatedWay]) -> SearchVerdict {
+    fn verdict(&self, violated: &[ViolatedWay]) -> String {
         let results = &self.results;
         if results.run == 0 {
-            return SearchVerdict::NothingRun;
+            return tr!(
+                "No seed has finished, so nothing was checked.",
+                "还没有种子运行完，未做任何检查。"
+            );
         }
+        let seeds = counted(results.run, "seed", "个种子");
         if !self.has_found() && !self.args.check.is_empty() {
+            let targets = listed(&self.args.check);
             return if self.args.check.len() > 1 {
-                SearchVerdict::TargetsNotTogether
+                tr!(
+                    "No run was found that violates {targets} together ({seeds}).",
+                    "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
+                )
             } else if results.known + results.partly_known > 0 {
-                SearchVerdict::NothingNewForTarget
+                tr!(
+                    "No new violation of {targets} was found in {seeds}.",
+                    "在 {seeds}中，没有发现对 {targets} 的新违反。"
+                )
             } else {
-                SearchVerdict::TargetHolds
+                tr!("{targets} was not violated in {seeds}.", "在 {seeds}中，{targets} 未被违反。")
             };
         }
         match BTreeSet::from_iter(violated.iter().map(|(invariant, _)| invariant)).len() {
-            0 if results.known > 0 => SearchVerdict::NothingNew,
-            invariants => SearchVerdict::Violated { invariants },
-        }
-    }
-
-    fn add_answer(&self, report: &mut Report, verdict: SearchVerdict) {
-        let seeds = counted(self.results.run, "seed", "个种子");
-        let targets = listed(&self.args.check);
-        let text = match verdict {
-            SearchVerdict::NothingRun => tr!(
-                "No seed has finished, so nothing was checked.",
-                "还没有种子运行完，未做任何检查。"
-            ),
-            SearchVerdict::TargetsNotTogether => tr!(
-                "No run was found that violates {targets} together ({seeds}).",
-                "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
-            ),
-            SearchVerdict::NothingNewForTarget => tr!(
-                "No new violation of {targets} was found in {seeds}.",
-                "在 {seeds}中，没有发现对 {targets} 的新违反。"
-            ),
-            SearchVerdict::TargetHolds => {
-                tr!("{targets} was not violated in {seeds}.", "在 {seeds}中，{targets} 未被违反。")
-            }
-            SearchVerdict::NothingNew => {
+            0 if results.known > 0 => {
                 tr!("{seeds} run: no new violation was found.", "在 {seeds}中，没有发现新的违反。")
             }
-            SearchVerdict::Violated { invariants: 0 } => {
-                tr!("{seeds} run: no invariant was violated.", "在 {seeds}中，没有不变量被违反。")
-            }
-            SearchVerdict::Violated { invariants: 1 } => {
+            0 => tr!("{seeds} run: no invariant was violated.", "在 {seeds}中，没有不变量被违反。"),
+            1 => {
                 tr!("{seeds} run: 1 invariant was violated.", "在 {seeds}中，有 1 个不变量被违反。")
             }
-            SearchVerdict::Violated { invariants: count } => tr!(
+            count => tr!(
                 "{seeds} run: {count} invariants were violated.",
                 "在 {seeds}中，有 {count} 个不变量被违反。"
             ),
-        };
+        }
+    }
+
+    fn add_answer(&self, report: &mut Report, text: String) {
         let is_complete = self.results.run > 0 && !self.is_stopped;
         let clean = if is_complete { Tone::Good } else { Tone::Warning };
         report.answer(if self.has_found() { Tone::Bad } else { clean }, text);
@@ -407,50 +373,35 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn follow_up(&self) -> Option<SearchFollowUp<'_>> {
+    /// Suggests what to do next.
+    fn add_follow_up(&self, report: &mut Report) {
         if let (Some(dir), Some(defect)) = (&self.args.report, self.results.defects.first()) {
-            return Some(SearchFollowUp::WatchReport(dir.join(&defect.name).join("scenario.toml")));
-        }
-        if self.is_saved
+            let path = dir.join(&defect.name).join("scenario.toml");
+            report.text(tr!("Watch the first one:", "观看第一个："));
+            report.command(self.watch_command(&path));
+        } else if self.is_saved
             && let Some(path) = &self.args.save
         {
-            return Some(SearchFollowUp::WatchSaved(path));
-        }
-        if self.reduced.is_some() {
-            return Some(SearchFollowUp::Save);
-        }
-        if self.args.report.is_none()
-            && let Some(hit) = &self.unreported
-        {
-            return Some(SearchFollowUp::Reduce(hit));
-        }
-        (!self.has_found()).then_some(SearchFollowUp::SearchFurther)
-    }
-
-    fn add_follow_up(&self, report: &mut Report) {
-        match self.follow_up() {
-            Some(SearchFollowUp::WatchReport(path)) => {
-                report.text(tr!("Watch the first one:", "观看第一个："));
-                report.command(self.watch_command(&path));
-            }
-            Some(SearchFollowUp::WatchSaved(path)) => {
-                report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
-                report.command(self.watch_command(path));
-            }
-            Some(SearchFollowUp::Save) => report.aside(tr!(
+            report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
+            report.command(self.watch_command(path));
+        } else if self.reduced.is_some() {
+            report.aside(tr!(
                 "Save it with --save found.toml, or write bug reports with --report DIR.",
                 "用 --save found.toml 保存它，或用 --report DIR 写出缺陷报告。"
-            )),
-            Some(SearchFollowUp::Reduce((seed, broken))) => report.text(tr!(
+            ));
+        } else if self.args.report.is_none()
+            && let Some((seed, broken)) = &self.unreported
+        {
+            report.text(tr!(
                 "Seed {seed} violates {}. To reduce or save it, use --seeds {seed}..{seed}.",
                 "种子 {seed} 违反了 {}。要精简或保存它，请使用 --seeds {seed}..{seed}。",
                 invariant_names(broken)
-            )),
-            Some(SearchFollowUp::SearchFurther) => report.aside(tr!(
+            ));
+        } else if !self.has_found() {
+            report.aside(tr!(
                 "Search further with --seeds or --for 10m. What was checked: -v",
                 "用 --seeds 或 --for 10m 继续搜索。检查了什么：-v"
-            )),
-            None => {}
+            ));
         }
     }
 

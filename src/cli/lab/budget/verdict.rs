@@ -6,30 +6,10 @@ use crate::lab::budget::MeasuredCost;
 use crate::lab::report::Scale;
 use crate::support::report::counted;
 
-/// The reason why no timeout is recommended.
-enum NoRecommendation<'a> {
-    Stopped,
-    NoTrialRecovers,
-    /// The trials cannot show whether this timeout meets the goal.
-    Undecided(&'a MeasuredCost),
-    /// With each timeout, some trials never recover.
-    EndlessOutages {
-        limit: Dur,
-    },
-    LongOutages {
-        limit: Dur,
-        best: &'a MeasuredCost,
-        longest_ms: f64,
-    },
-    /// The timeouts with few enough failovers have trials that never recover.
-    CandidatesDoNotRecover,
-    TooManyFailovers,
-}
-
 impl BudgetReport<'_> {
     pub(super) fn verdict(&self) -> String {
         let Some(choice) = self.recommendation() else {
-            return self.describe(self.why_no_recommendation());
+            return self.why_no_recommendation();
         };
         let setting = format!("{} {}", self.detector.directive(), choice.cost.timeout);
         let trials = counted(choice.runs, "trial", "次试验");
@@ -53,87 +33,67 @@ impl BudgetReport<'_> {
         )
     }
 
-    fn why_no_recommendation(&self) -> NoRecommendation<'_> {
+    fn why_no_recommendation(&self) -> String {
         if self.stopped.is_some() {
-            return NoRecommendation::Stopped;
+            return tr!(
+                "Stopped: not all timeouts have been compared, so none is recommended.",
+                "已中止：还没有比较完所有超时时间，因此不做推荐。"
+            );
         }
         if self.measured.iter().all(MeasuredCost::never_recovers) {
-            return NoRecommendation::NoTrialRecovers;
+            return tr!(
+                "No timeout is recommended: with each one, no trial recovers.",
+                "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
+            );
         }
         let goal = self.args.goal();
         if let Some(open) = self.measured.iter().find(|m| !m.meets(goal) && !m.misses(goal)) {
-            return NoRecommendation::Undecided(open);
+            let timeout = timeout_text(open);
+            return tr!(
+                "No timeout is recommended: the trials cannot show whether {timeout} stays \
+                 within the limit. Give it more --trials, or try other --timeouts.",
+                "不做推荐：这些试验无法确定 {timeout} 是否满足限制。请增加 --trials，或用 \
+                 --timeouts 尝试其他取值。"
+            );
         }
         if let Some(limit) = self.args.max_outage {
-            let longest =
-                self.measured.iter().filter_map(|m| Some((m, m.outage.quantile(1.0)?.exact()?)));
-            return match longest.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
-                Some((best, longest_ms)) => {
-                    NoRecommendation::LongOutages { limit, best, longest_ms }
-                }
-                None => NoRecommendation::EndlessOutages { limit },
-            };
+            return self.why_outages_exceed(limit);
         }
+        let limit = failover_rate_text(self.args.limit);
         if self.measured.iter().any(|m| m.meets(goal)) {
-            return NoRecommendation::CandidatesDoNotRecover;
+            return tr!(
+                "No timeout is recommended: with those that have at most {limit}, some trials \
+                 never recover.",
+                "不做推荐：不超过{limit}的那些超时时间，都有试验始终未恢复。"
+            );
         }
-        NoRecommendation::TooManyFailovers
+        tr!(
+            "No timeout that was tried has at most {limit}. Try longer --timeouts, or \
+             avoid the pauses.",
+            "试过的超时时间都超过了{limit}。请用 --timeouts 尝试更大的值，或设法避免暂停。"
+        )
     }
 
-    fn describe(&self, reason: NoRecommendation<'_>) -> String {
-        match reason {
-            NoRecommendation::Stopped => tr!(
-                "Stopped: not all timeouts have been compared, so none is recommended.",
-                "已中止：还没有比较完所有超时时间，因此不做推荐。"
-            ),
-            NoRecommendation::NoTrialRecovers => tr!(
-                "No timeout is recommended: with each one, no trial recovers.",
-                "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
-            ),
-            NoRecommendation::Undecided(open) => {
-                let timeout = timeout_text(open);
-                tr!(
-                    "No timeout is recommended: the trials cannot show whether {timeout} stays \
-                     within the limit. Give it more --trials, or try other --timeouts.",
-                    "不做推荐：这些试验无法确定 {timeout} 是否满足限制。请增加 --trials，或用 \
-                     --timeouts 尝试其他取值。"
-                )
-            }
-            NoRecommendation::EndlessOutages { limit } => {
-                let limit = limit.rounded();
-                tr!(
-                    "No timeout keeps the outage within {limit}: with each one, some trials never \
-                     recover.",
-                    "没有哪个超时时间能让不可用时间不超过 {limit}：每个取值都有试验始终未恢复。"
-                )
-            }
-            NoRecommendation::LongOutages { limit, best, longest_ms } => {
-                let limit = limit.rounded();
+    fn why_outages_exceed(&self, limit: Dur) -> String {
+        let limit = limit.rounded();
+        let longest =
+            self.measured.iter().filter_map(|m| Some((m, m.outage.quantile(1.0)?.exact()?)));
+        match longest.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
+            Some((best, longest_ms)) => {
                 let timeout = timeout_text(best);
                 let longest = Scale::Time.exact(longest_ms);
                 tr!(
-                    "No timeout that was tried keeps the p99 outage within {limit}. The best is \
-                     {timeout}, with outages of up to {longest}.",
+                    "No timeout that was tried keeps the p99 outage within {limit}. The best \
+                     is {timeout}, with outages of up to {longest}.",
                     "试过的超时时间都不能让 p99 不可用时间保持在 {limit} 以内。\
                      最好的是 {timeout}，不可用时间最长 {longest}。"
                 )
             }
-            NoRecommendation::CandidatesDoNotRecover => {
-                let limit = failover_rate_text(self.args.limit);
-                tr!(
-                    "No timeout is recommended: with those that have at most {limit}, some trials \
-                     never recover.",
-                    "不做推荐：不超过{limit}的那些超时时间，都有试验始终未恢复。"
-                )
-            }
-            NoRecommendation::TooManyFailovers => {
-                let limit = failover_rate_text(self.args.limit);
-                tr!(
-                    "No timeout that was tried has at most {limit}. Try longer --timeouts, or \
-                     avoid the pauses.",
-                    "试过的超时时间都超过了{limit}。请用 --timeouts 尝试更大的值，或设法避免暂停。"
-                )
-            }
+            None => tr!(
+                "No timeout keeps the outage within {limit}: with each one, some trials \
+                 never recover.",
+                "没有哪个超时时间能让不可用时间不超过 {limit}：每个取值都有试验始终未恢复。"
+            ),
         }
     }
 }

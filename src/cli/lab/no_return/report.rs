@@ -13,16 +13,6 @@ use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, pe
 /// The width of a bar that represents 100%.
 const BAR_WIDTH: usize = 20;
 
-/// When the outcome became certain.
-enum Certainty {
-    SearchStopped,
-    BranchesUndecided,
-    Never,
-    FromStart,
-    Between(Dur, Dur),
-    From(Dur),
-}
-
 /// The result of the command.
 pub(super) struct Odds<'a> {
     pub args: &'a NoReturnArgs,
@@ -57,49 +47,41 @@ impl Odds<'_> {
         }
     }
 
-    fn certainty(&self) -> Certainty {
+    /// Says when the outcome became certain.
+    pub(super) fn verdict(&self) -> String {
+        let outcome = self.outcome();
         let moments = &self.answer.moments;
         let at = match self.answer.certain_from_us {
-            Some(0) => return Certainty::FromStart,
-            Some(us) => Dur(us),
-            None if self.answer.stopped.is_some() => return Certainty::SearchStopped,
-            None if moments.iter().any(|moment| self.has_undecided_branches(moment)) => {
-                return Certainty::BranchesUndecided;
+            Some(0) => {
+                return tr!(
+                    "{outcome} was certain from the start: the scenario decides it, not chance.",
+                    "{outcome}从一开始就是定局：它由场景决定，而非出于偶然。"
+                );
             }
-            None => return Certainty::Never,
+            Some(us) => Dur(us),
+            None if self.answer.stopped.is_some() => {
+                return tr!(
+                    "The search was stopped, so the point of no return is unknown.",
+                    "搜索已中止，无法确定何时成为定局。"
+                );
+            }
+            None if moments.iter().any(|moment| self.has_undecided_branches(moment)) => {
+                return tr!(
+                    "Some branches ended undecided, so the point of no return is unknown.",
+                    "有些分支到结束时仍无定论，无法确定何时成为定局。"
+                );
+            }
+            None => return tr!("{outcome} was never certain.", "{outcome}始终不是定局。"),
         };
         match moments.iter().map(|moment| Dur(moment.at_us)).rfind(|&before| before < at) {
             Some(before) if before + CLOSE < at && before.readable() != at.readable() => {
-                Certainty::Between(before, at)
-            }
-            _ => Certainty::From(at),
-        }
-    }
-
-    pub(super) fn verdict(&self) -> String {
-        let outcome = self.outcome();
-        match self.certainty() {
-            Certainty::SearchStopped => tr!(
-                "The search was stopped, so the point of no return is unknown.",
-                "搜索已中止，无法确定何时成为定局。"
-            ),
-            Certainty::BranchesUndecided => tr!(
-                "Some branches ended undecided, so the point of no return is unknown.",
-                "有些分支到结束时仍无定论，无法确定何时成为定局。"
-            ),
-            Certainty::Never => tr!("{outcome} was never certain.", "{outcome}始终不是定局。"),
-            Certainty::FromStart => tr!(
-                "{outcome} was certain from the start: the scenario decides it, not chance.",
-                "{outcome}从一开始就是定局：它由场景决定，而非出于偶然。"
-            ),
-            Certainty::Between(before, at) => {
                 let [earlier, time] = [before, at].map(Dur::readable);
                 tr!(
                     "{outcome} became certain between {earlier} and {time}.",
                     "{outcome}在 {earlier} 到 {time} 之间成为定局。"
                 )
             }
-            Certainty::From(at) => self.relate_to_first_fault(&outcome, at),
+            _ => self.relate_to_first_fault(&outcome, at),
         }
     }
 

@@ -14,33 +14,6 @@ use crate::operate::what_if::survey::{Case, MOST_NODES};
 use crate::operate::what_if::weakening::Weakening;
 use crate::support::report::{counted, grouped};
 
-/// What a cluster has too few of to keep a majority after a failure.
-enum Shortage {
-    TwoHosts,
-    OneMaster,
-    TwoMasters,
-}
-
-impl Shortage {
-    fn describe(self) -> String {
-        match self {
-            Shortage::TwoHosts => tr!(
-                "The cluster needs a third host. Of two, one is always needed for a majority of \
-                 the masters.",
-                "集群需要第三台主机。只有两台时，总有一台是主节点达到多数所离不开的。"
-            ),
-            Shortage::OneMaster => tr!(
-                "The cluster needs three masters with slots. If the only one fails, none can vote.",
-                "集群需要三个持有槽的主节点。唯一的主节点故障后，就没有节点能投票了。"
-            ),
-            Shortage::TwoMasters => tr!(
-                "The cluster needs a third master with slots. One of two is not a majority.",
-                "集群需要第三个持有槽的主节点。两个中剩下一个，达不到多数。"
-            ),
-        }
-    }
-}
-
 impl ClusterFindings<'_> {
     pub(super) fn summary(&self) -> SurveySummary<'_> {
         let ClusterFindings { args, survey, .. } = self;
@@ -129,16 +102,28 @@ impl ClusterFindings<'_> {
         })
     }
 
-    fn shortages(&self) -> Vec<Shortage> {
+    /// Says what the cluster has too few of to keep a majority after a failure.
+    fn shortages(&self) -> Vec<String> {
         let advice = &self.advice;
         let mut shortages = Vec::new();
         if advice.needs_host {
-            shortages.push(Shortage::TwoHosts);
+            shortages.push(tr!(
+                "The cluster needs a third host. Of two, one is always needed for a majority of \
+                 the masters.",
+                "集群需要第三台主机。只有两台时，总有一台是主节点达到多数所离不开的。"
+            ));
         }
         if advice.plan.is_some() || advice.rejection.is_some() {
             match self.survey.layout.voters().count() {
-                1 => shortages.push(Shortage::OneMaster),
-                2 => shortages.push(Shortage::TwoMasters),
+                1 => shortages.push(tr!(
+                    "The cluster needs three masters with slots. If the only one fails, none \
+                     can vote.",
+                    "集群需要三个持有槽的主节点。唯一的主节点故障后，就没有节点能投票了。"
+                )),
+                2 => shortages.push(tr!(
+                    "The cluster needs a third master with slots. One of two is not a majority.",
+                    "集群需要第三个持有槽的主节点。两个中剩下一个，达不到多数。"
+                )),
                 _ => {}
             }
         }
@@ -149,7 +134,7 @@ impl ClusterFindings<'_> {
         let advice = &self.advice;
         let after_failover = advice.relapse.as_ref().map(describe_relapse);
         Repair {
-            requirements: self.shortages().into_iter().map(Shortage::describe).collect(),
+            requirements: self.shortages(),
             plan: advice.plan.as_ref(),
             rejection: advice.rejection.as_ref(),
             fatal_counts: advice.fatal_counts,
