@@ -284,7 +284,7 @@ impl RepairPlan {
 
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
-        let mut sentences = vec![Recovery::of(&self.outcome, directory).describe()];
+        let mut sentences = vec![describe_recovery(&self.outcome, directory)];
         if let Some(problem) = self.remaining_problem() {
             let left = problem.describe(directory);
             sentences.push(space_latin_words(&tr!("Still, {left}.", "但{left}。")));
@@ -318,65 +318,40 @@ fn space_latin_words(text: &str) -> String {
     spaced
 }
 
-/// How a deployment has recovered in the rehearsals of a plan.
-enum Recovery {
-    Never,
-    OneMasterLeft(Seconds),
-    WritesThenHealth { writable: Seconds, healthy: Seconds },
-    Health(Seconds),
-    Writes(Seconds),
-    Uninterrupted,
-}
-
-impl Recovery {
-    fn of(outcome: &RehearsalOutcome, directory: &Directory) -> Recovery {
-        let Some(writable_after) = outcome.writable_after else { return Recovery::Never };
-        let writable = Seconds::of(writable_after);
-        if !outcome.demoted.is_empty() {
-            return Recovery::OneMasterLeft(writable);
-        }
-        // No reply shows the settings and the files with which a silent server would come back.
-        let shows_health = !directory.entries.iter().any(Contact::is_silent_server);
-        let healthy_after = if shows_health { outcome.healthy_after } else { None };
-        let is_outage = writable_after > Dur::ZERO;
-        match healthy_after.map(Seconds::of) {
-            Some(healthy) if is_outage && writable != healthy => {
-                Recovery::WritesThenHealth { writable, healthy }
-            }
-            Some(healthy) => Recovery::Health(healthy),
-            None if is_outage => Recovery::Writes(writable),
-            None => Recovery::Uninterrupted,
-        }
+/// Says how a deployment has recovered in the rehearsals of a plan.
+fn describe_recovery(outcome: &RehearsalOutcome, directory: &Directory) -> String {
+    let Some(writable_after) = outcome.writable_after else {
+        return tr!(
+            "In a simulation, that does not end the outage.",
+            "演练中，这样做不能恢复服务。"
+        );
+    };
+    let writable = Seconds::of(writable_after);
+    if !outcome.demoted.is_empty() {
+        return tr!(
+            "In a simulation, one master is left within {writable}.",
+            "演练中，{writable} 内只剩一个主节点。"
+        );
     }
-
-    fn describe(self) -> String {
-        match self {
-            Recovery::Never => {
-                tr!(
-                    "In a simulation, that does not end the outage.",
-                    "演练中，这样做不能恢复服务。"
-                )
-            }
-            Recovery::OneMasterLeft(writable) => tr!(
-                "In a simulation, one master is left within {writable}.",
-                "演练中，{writable} 内只剩一个主节点。"
-            ),
-            Recovery::WritesThenHealth { writable, healthy } => tr!(
-                "In a simulation, writes resume within {writable}, and all is healthy within {healthy}.",
-                "演练中，{writable} 内恢复写入，{healthy} 内完全恢复。"
-            ),
-            Recovery::Health(healthy) => tr!(
-                "In a simulation, all is healthy within {healthy}.",
-                "演练中，{healthy} 内完全恢复。"
-            ),
-            Recovery::Writes(writable) => tr!(
-                "In a simulation, writes resume within {writable}.",
-                "演练中，{writable} 内恢复写入。"
-            ),
-            Recovery::Uninterrupted => {
-                tr!("In a simulation, writes go on without a break.", "演练中，写入没有中断。")
-            }
-        }
+    // No reply shows the settings and the files with which a silent server would come back.
+    let shows_health = !directory.entries.iter().any(Contact::is_silent_server);
+    let healthy_after = if shows_health { outcome.healthy_after } else { None };
+    let is_outage = writable_after > Dur::ZERO;
+    match healthy_after.map(Seconds::of) {
+        Some(healthy) if is_outage && writable != healthy => tr!(
+            "In a simulation, writes resume within {writable}, and all is healthy within \
+             {healthy}.",
+            "演练中，{writable} 内恢复写入，{healthy} 内完全恢复。"
+        ),
+        Some(healthy) => tr!(
+            "In a simulation, all is healthy within {healthy}.",
+            "演练中，{healthy} 内完全恢复。"
+        ),
+        None if is_outage => tr!(
+            "In a simulation, writes resume within {writable}.",
+            "演练中，{writable} 内恢复写入。"
+        ),
+        None => tr!("In a simulation, writes go on without a break.", "演练中，写入没有中断。"),
     }
 }
 

@@ -7,26 +7,6 @@ use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, HostId, Names};
 use crate::world::{World, probe::ready::Shortfall};
 
-/// Why a server is not ready.
-enum Unready<'a> {
-    NotRunning,
-    /// No node listens at the address of its master.
-    NoSuchMaster(Addr),
-    /// `last` is the latest event about its link.
-    Syncing {
-        master: HostId,
-        last: Option<&'a Event>,
-    },
-    SyncFails(SyncFailure<'a>),
-    /// It listens only on loopback, where this node cannot reach it.
-    ClosedTo(HostId),
-    KnowsTooFew {
-        known: usize,
-        nodes: usize,
-    },
-    ClusterDown,
-}
-
 struct SyncFailure<'a> {
     master: HostId,
     /// The world's own account of it, which is in English.
@@ -44,13 +24,13 @@ pub fn waits_for(w: &World) -> Vec<String> {
     }));
     let mut out = Vec::new();
     for &host in &expected {
-        out.extend(unready_server(w, host).map(|why| why.describe(w, host)));
+        out.extend(unready_server(w, host));
     }
     out.extend(w.sentinel_shortfalls().map(|(host, lack)| describe_sentinel(w, host, &lack)));
     let running = expected.iter().filter_map(|&host| w.server(host));
     let members = running.filter(|server| server.bus.is_some()).count();
     for (host, server) in w.servers() {
-        out.extend(unready_member(w, host, server, members).map(|why| why.describe(w, host)));
+        out.extend(unready_member(w, host, server, members));
     }
     for line in w.tools().filter_map(last_line_unless_successful) {
         out.push(tr!(
@@ -61,42 +41,60 @@ pub fn waits_for(w: &World) -> Vec<String> {
     out
 }
 
-fn unready_server(w: &World, host: HostId) -> Option<Unready<'_>> {
-    let Some(server) = w.server(host) else { return Some(Unready::NotRunning) };
+/// Says why a server is not ready.
+fn unready_server(w: &World, host: HostId) -> Option<String> {
+    let name = w.names.host(host);
+    let Some(server) = w.server(host) else {
+        return Some(tr!("{name} is not running", "{name} 没有运行"));
+    };
     let address = server.repl.masterhost?;
     if server.repl.state == LinkState::Connected {
         return None;
     }
-    let Some(master) = w.host_at(address) else { return Some(Unready::NoSuchMaster(address)) };
+    let Some(master) = w.host_at(address) else {
+        return Some(tr!(
+            "{name} follows {address}, where no node listens: see its replicaof",
+            "{name} 跟随 {address}，但那里没有节点在监听：请检查它的 replicaof"
+        ));
+    };
     let Some(trouble) = w.trouble_of(host) else {
         let is_about_link = |e: &&Event| e.host == host && Topic::of(&e.fact) == Topic::Replication;
-        return Some(Unready::Syncing { master, last: w.trace.events.iter().rfind(is_about_link) });
+        let last = w.trace.events.iter().rfind(is_about_link);
+        let of = w.names.host(master);
+        return Some(match last.map(|event| headline_in(&event.fact, &w.names, Lang::current())) {
+            Some(last) => {
+                tr!("{name} is not in sync with {of}: {last}", "{name} 还没有与 {of} 同步：{last}")
+            }
+            None => tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步"),
+        });
     };
     let password = &w.plan.nodes[master.index()].conf.requirepass;
-    Some(Unready::SyncFails(SyncFailure {
+    let failure = SyncFailure {
         master,
         trouble,
         error: server.repl.last_error.as_deref().unwrap_or_default(),
         is_master_on_loopback: w.closed_to(address, host).is_some(),
         has_wrong_password: !password.is_empty() && server.conf.masterauth != *password,
-    }))
+    };
+    Some(failure.describe(w, name))
 }
 
 /// Returns why a node has not joined a cluster of this many nodes.
-fn unready_member(
-    w: &World,
-    host: HostId,
-    server: &Server,
-    nodes: usize,
-) -> Option<Unready<'static>> {
+fn unready_member(w: &World, host: HostId, server: &Server, nodes: usize) -> Option<String> {
     let bus = server.bus.as_ref()?;
+    let name = w.names.host(host);
     let first = HostId(0);
     if w.closed_to(w.plan.nodes[host.index()].addr(), first).is_some() {
-        Some(Unready::ClosedTo(first))
+        Some(only_on_loopback(w.names.host(first), name))
     } else if bus.nodes.len() < nodes {
-        Some(Unready::KnowsTooFew { known: bus.nodes.len(), nodes })
+        let known = bus.nodes.len();
+        Some(tr!(
+            "{name} knows {known} of {nodes} nodes of the cluster",
+            "{name} 只知道集群 {nodes} 个节点中的 {known} 个"
+        ))
     } else {
-        (!bus.state_ok).then_some(Unready::ClusterDown)
+        (!bus.state_ok)
+            .then(|| tr!("{name} says cluster_state:fail", "{name} 报告 cluster_state:fail"))
     }
 }
 
@@ -105,38 +103,6 @@ fn last_line_unless_successful(tool: &Admin) -> Option<&str> {
         return None;
     }
     tool.output().iter().map(|line| line.trim()).rfind(|line| !line.is_empty())
-}
-
-impl Unready<'_> {
-    fn describe(self, w: &World, host: HostId) -> String {
-        let name = w.names.host(host);
-        match self {
-            Unready::NotRunning => tr!("{name} is not running", "{name} 没有运行"),
-            Unready::NoSuchMaster(master) => tr!(
-                "{name} follows {master}, where no node listens: see its replicaof",
-                "{name} 跟随 {master}，但那里没有节点在监听：请检查它的 replicaof"
-            ),
-            Unready::Syncing { master, last } => {
-                let of = w.names.host(master);
-                match last.map(|event| headline_in(&event.fact, &w.names, Lang::current())) {
-                    Some(last) => tr!(
-                        "{name} is not in sync with {of}: {last}",
-                        "{name} 还没有与 {of} 同步：{last}"
-                    ),
-                    None => tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步"),
-                }
-            }
-            Unready::SyncFails(failure) => failure.describe(w, name),
-            Unready::ClosedTo(other) => only_on_loopback(w.names.host(other), name),
-            Unready::KnowsTooFew { known, nodes } => tr!(
-                "{name} knows {known} of {nodes} nodes of the cluster",
-                "{name} 只知道集群 {nodes} 个节点中的 {known} 个"
-            ),
-            Unready::ClusterDown => {
-                tr!("{name} says cluster_state:fail", "{name} 报告 cluster_state:fail")
-            }
-        }
-    }
 }
 
 impl SyncFailure<'_> {

@@ -10,7 +10,20 @@ pub fn decoration_note(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let has_keys = |line: &&str| !line.is_empty() && !is_fence(line);
     let lines: Vec<&str> = text.lines().map(str::trim).filter(has_keys).collect();
-    KeyDecoration::detect(&lines).map(KeyDecoration::describe)
+    let all = || lines.iter().copied();
+    if let Some(line) = first_if_most(numbered_lines(&lines), lines.len()) {
+        Some(part_of_keys(&tr!("line numbers", "行号"), line))
+    } else if let Some(line) = first_if_most(all().filter(|it| has_bullet(it)), lines.len()) {
+        Some(part_of_keys(&tr!("bullets", "项目符号"), line))
+    } else if let Some(line) = first_if_most(all().filter(|it| is_wrapped(it)), lines.len()) {
+        Some(part_of_keys(&tr!("quotes or brackets", "引号或括号"), line))
+    } else {
+        let last = find_line_number_block(&lines)?;
+        Some(tr!(
+            "the lines `1` to `{last}` look like line numbers, but count as keys",
+            "`1` 到 `{last}` 这些行像是行号，但都算作键"
+        ))
+    }
 }
 
 /// Returns a note about the first indented line in the start of a list.
@@ -23,41 +36,6 @@ pub fn indent_note(sample: &[u8]) -> Option<String> {
         "行首的空白（如 `{}`）算作键的一部分",
         shortened(line)
     ))
-}
-
-/// What was copied with the keys. A text is the first line that has it.
-enum KeyDecoration<'a> {
-    LineNumbers(&'a str),
-    Bullets(&'a str),
-    Quotes(&'a str),
-    NumberBlock { last: usize },
-}
-
-impl<'a> KeyDecoration<'a> {
-    fn detect(lines: &[&'a str]) -> Option<KeyDecoration<'a>> {
-        let all = || lines.iter().copied();
-        if let Some(line) = first_if_most(numbered_lines(lines), lines.len()) {
-            Some(Self::LineNumbers(line))
-        } else if let Some(line) = first_if_most(all().filter(|it| has_bullet(it)), lines.len()) {
-            Some(Self::Bullets(line))
-        } else if let Some(line) = first_if_most(all().filter(|it| is_wrapped(it)), lines.len()) {
-            Some(Self::Quotes(line))
-        } else {
-            find_line_number_block(lines).map(|last| Self::NumberBlock { last })
-        }
-    }
-
-    fn describe(self) -> String {
-        match self {
-            Self::LineNumbers(line) => part_of_keys(&tr!("line numbers", "行号"), line),
-            Self::Bullets(line) => part_of_keys(&tr!("bullets", "项目符号"), line),
-            Self::Quotes(line) => part_of_keys(&tr!("quotes or brackets", "引号或括号"), line),
-            Self::NumberBlock { last } => tr!(
-                "the lines `1` to `{last}` look like line numbers, but count as keys",
-                "`1` 到 `{last}` 这些行像是行号，但都算作键"
-            ),
-        }
-    }
 }
 
 /// Returns the first of the marked lines, if they are more than half of `total`.

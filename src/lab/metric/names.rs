@@ -81,46 +81,34 @@ pub(crate) fn check<'a>(
 pub(crate) fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
     known.retain(|known| !known.is_bound());
     known.sort_by_key(Metric::position);
-    let help = match Hint::of(metric, &known) {
-        Hint::NeedsWriter => {
-            tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
-        }
-        Hint::NeedsApp => tr!(
-            "it needs a [[client]] with `kind = \"app\"`",
-            "它需要一个 `kind = \"app\"` 的 [[client]]"
-        ),
-        Hint::Similar(name) => did_you_mean(&name),
-        Hint::ListAll => {
-            let names = family_names(&known).join(&tr!(", ", "、"));
-            tr!("the metrics are {names}", "可用的指标有 {names}")
-        }
-    };
+    let help = hint(metric, &known);
     let name = metric.name();
     error!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`").with_help(help)
 }
 
-/// What helps with a metric that a scenario lacks.
-enum Hint {
-    NeedsWriter,
-    NeedsApp,
-    Similar(String),
-    ListAll,
-}
-
-impl Hint {
-    fn of(metric: &Metric, known: &[Metric]) -> Hint {
-        match metric.definition().map(|definition| definition.needs) {
-            Some(Needs::Clients) if !known.contains(&Metric::Lost) => return Hint::NeedsWriter,
-            Some(Needs::Apps) if !known.contains(&Metric::FailedShare) => return Hint::NeedsApp,
-            _ => {}
+/// Says what helps with a metric that a scenario lacks.
+fn hint(metric: &Metric, known: &[Metric]) -> String {
+    match metric.definition().map(|definition| definition.needs) {
+        Some(Needs::Clients) if !known.contains(&Metric::Lost) => {
+            return tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]");
         }
-        let names = Vec::from_iter(known.iter().map(Metric::display_name));
-        if names.contains(&metric.display_name()) {
-            return Hint::Similar(metric.display_name());
+        Some(Needs::Apps) if !known.contains(&Metric::FailedShare) => {
+            return tr!(
+                "it needs a [[client]] with `kind = \"app\"`",
+                "它需要一个 `kind = \"app\"` 的 [[client]]"
+            );
         }
-        match nearest(&metric.name(), names.iter().map(String::as_str)) {
-            Some(name) => Hint::Similar(name.to_string()),
-            None => Hint::ListAll,
+        _ => {}
+    }
+    let names = Vec::from_iter(known.iter().map(Metric::display_name));
+    if names.contains(&metric.display_name()) {
+        return did_you_mean(&metric.display_name());
+    }
+    match nearest(&metric.name(), names.iter().map(String::as_str)) {
+        Some(name) => did_you_mean(name),
+        None => {
+            let names = family_names(known).join(&tr!(", ", "、"));
+            tr!("the metrics are {names}", "可用的指标有 {names}")
         }
     }
 }

@@ -3,10 +3,11 @@
 use super::Scale;
 use super::format::capitalised;
 use super::scorecard::{self, Finding, Role, Row, Side};
-use super::statistic::{HarmRange, Measure};
+use super::statistic::Measure;
 use super::{blind_spots, study::Study, verdict::trials};
 use crate::base::tr;
 use crate::check::recovery::RunLength;
+use crate::lab::bounds::Value;
 use crate::lab::metric::Metric;
 use crate::rerun::drills::StandardFault;
 use crate::rerun::{BlindSpot, Evidence};
@@ -248,15 +249,22 @@ fn clause(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> String {
     }
 }
 
+/// Describes the values above zero of a side, by their end that is known.
 fn range(side: &Side, scale: Scale) -> String {
-    match HarmRange::of(side, scale) {
-        HarmRange::Single(value) => scale.exact(value),
-        HarmRange::LongTail { typical, most } => {
+    let harmed = side.harmed();
+    let least = harmed.quantile(0.0).map_or(0.0, Value::low);
+    let typical = side.typical().map_or(0.0, Value::low);
+    match harmed.quantile(1.0) {
+        Some(Value::Exact(most)) if scale.exact(most) == scale.exact(least) => scale.exact(most),
+        Some(Value::Exact(most)) if most >= 2.0 * typical => {
             let typical = scale.exact(typical);
             tr!("typically {typical} and up to {}", "通常 {typical}、最多 {}", scale.exact(most))
         }
-        HarmRange::UpTo(most) => tr!("up to {}", "最多 {}", scale.exact(most)),
-        HarmRange::AsMuchAs(most) => tr!("as much as {}", "多达 {}", scale.exact(most)),
-        HarmRange::AtLeast(least) => tr!("at least {}", "至少 {}", scale.exact(least)),
+        Some(Value::Exact(most)) => tr!("up to {}", "最多 {}", scale.exact(most)),
+        // The upper end is open, but a tiny lower end would hide how much was seen.
+        Some(Value::AtLeast(most)) if most > 2.0 * least => {
+            tr!("as much as {}", "多达 {}", scale.exact(most))
+        }
+        _ => tr!("at least {}", "至少 {}", scale.exact(least)),
     }
 }

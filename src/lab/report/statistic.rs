@@ -1,8 +1,7 @@
 //! Chooses the figures that describe the trials of a variant.
 
-use super::Scale;
 use super::scorecard::{Finding, Row, Side, Strength};
-use crate::lab::bounds::{NOTICEABLE, Value};
+use crate::lab::bounds::NOTICEABLE;
 
 /// The figure by which two sides are told apart. The sentence and the chart show the same one.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -44,38 +43,6 @@ impl Measure {
         match self {
             Measure::ShareFrom(level) => row.reaching(side, level).len(),
             Measure::Share | Measure::Typical | Measure::Mean => side.harmed().len(),
-        }
-    }
-}
-
-/// The values above zero of a side, by their end that is known.
-pub(super) enum HarmRange {
-    Single(f64),
-    LongTail {
-        typical: f64,
-        most: f64,
-    },
-    UpTo(f64),
-    /// The upper end is open, but a tiny lower end would hide how much was seen.
-    AsMuchAs(f64),
-    AtLeast(f64),
-}
-
-impl HarmRange {
-    pub fn of(side: &Side, scale: Scale) -> HarmRange {
-        let harmed = side.harmed();
-        let least = harmed.quantile(0.0).map_or(0.0, Value::low);
-        let typical = side.typical().map_or(0.0, Value::low);
-        match harmed.quantile(1.0) {
-            Some(Value::Exact(most)) if scale.exact(most) == scale.exact(least) => {
-                HarmRange::Single(most)
-            }
-            Some(Value::Exact(most)) if most >= 2.0 * typical => {
-                HarmRange::LongTail { typical, most }
-            }
-            Some(Value::Exact(most)) => HarmRange::UpTo(most),
-            Some(Value::AtLeast(most)) if most > 2.0 * least => HarmRange::AsMuchAs(most),
-            _ => HarmRange::AtLeast(least),
         }
     }
 }

@@ -94,26 +94,6 @@ impl VoteCount {
     }
 }
 
-/// How the sentinel has come to lead the failover, or has failed to.
-enum Mandate {
-    /// SENTINEL FAILOVER has skipped the election.
-    Command,
-    Elected,
-    NotElected,
-}
-
-impl Mandate {
-    fn of(cx: &AttemptContext<'_>, votes: &[Vote]) -> Mandate {
-        if cx.is_manual && votes.is_empty() {
-            Mandate::Command
-        } else if cx.time_of(Kind::Elected).is_some() {
-            Mandate::Elected
-        } else {
-            Mandate::NotElected
-        }
-    }
-}
-
 /// The first write to the promoted replica.
 struct FirstWrite {
     became_master: SimTime,
@@ -234,16 +214,19 @@ fn describe_election(cx: &AttemptContext<'_>, votes: &[Vote], tally: VoteCount) 
     let granted = tally.granted;
     let needed = tally.needed.unwrap_or(0);
     let voters = known_sentinels(cx, votes);
-    match Mandate::of(cx, votes) {
-        Mandate::Command => tr!("needs no votes", "不需要投票"),
-        Mandate::Elected => tr!(
+    if cx.is_manual && votes.is_empty() {
+        // SENTINEL FAILOVER has skipped the election.
+        tr!("needs no votes", "不需要投票")
+    } else if cx.time_of(Kind::Elected).is_some() {
+        tr!(
             "{granted} of {voters} votes, {needed} needed; counted once per tick",
             "{voters} 票中得到 {granted} 票，需要 {needed} 票；每个定时周期统计一次"
-        ),
-        Mandate::NotElected => tr!(
+        )
+    } else {
+        tr!(
             "{granted} of {voters} votes, {needed} needed",
             "{voters} 票中得到 {granted} 票，需要 {needed} 票"
-        ),
+        )
     }
 }
 
