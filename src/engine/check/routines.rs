@@ -12,65 +12,40 @@ pub(super) fn verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
     w.routines.all.iter().filter_map(judge).collect()
 }
 
-/// How far a routine has got.
-enum RoutineOutcome<'a> {
-    Completed,
-    TooFew { selector: &'a Selector, found: usize },
-    GaveUp { node: HostId, holdup: Holdup },
-    StillAt { node: HostId, holdup: Holdup },
-    NotBegun,
-}
-
+/// Returns `None` for faults that had no setback.
 fn verdict(w: &World, progress: &Progress) -> Option<Verdict> {
-    let outcome = RoutineOutcome::of(progress)?;
+    let text = match &progress.setback {
+        Some((_, Setback::TooFew(selector, _))) => {
+            tr!("`{selector}` has a match", "`{selector}` 能匹配到节点")
+        }
+        None if !matches!(progress.routine, Routine::Rolling(_)) => return None,
+        _ => tr!("the rolling restart is completed", "滚动重启得以完成"),
+    };
     let at = progress.setback.as_ref().map_or(w.now(), |(at, _)| *at);
-    let failure = outcome.failure(w);
+    let failure = failure(w, progress);
     Some(Verdict {
         at: Dur::ms(w.since_formed(at) as u64 / 1000),
         line: 0, // No line of the scenario states this expectation.
-        text: outcome.expectation(),
+        text,
         ok: failure.is_none(),
         seen: failure.unwrap_or_default(),
     })
 }
 
-impl<'a> RoutineOutcome<'a> {
-    /// Returns `None` for faults that had no setback.
-    fn of(progress: &'a Progress) -> Option<Self> {
-        Some(match progress.setback {
-            Some((_, Setback::TooFew(ref selector, found))) => Self::TooFew { selector, found },
-            Some((_, Setback::GaveUp(node, holdup))) => Self::GaveUp { node, holdup },
-            None if !matches!(progress.routine, Routine::Rolling(_)) => return None,
-            None => match progress.holdup() {
-                Some((node, holdup)) => Self::StillAt { node, holdup },
-                None if progress.is_over => Self::Completed,
-                None => Self::NotBegun,
-            },
-        })
-    }
-
-    fn expectation(&self) -> String {
-        match self {
-            Self::TooFew { selector, .. } => {
-                tr!("`{selector}` has a match", "`{selector}` 能匹配到节点")
-            }
-            _ => tr!("the rolling restart is completed", "滚动重启得以完成"),
+/// Says how far a routine has got, unless it has completed.
+fn failure(w: &World, progress: &Progress) -> Option<String> {
+    Some(match progress.setback {
+        Some((_, Setback::TooFew(ref selector, found))) => shortage(selector, found),
+        Some((_, Setback::GaveUp(node, holdup))) => {
+            let why = describe(w, node, holdup);
+            let node = w.names.host_name(node);
+            tr!(
+                "it gave up at {node} when its `patience` ran out: {why}",
+                "它在 {node} 处等满 `patience` 后放弃了：{why}"
+            )
         }
-    }
-
-    fn failure(&self, w: &World) -> Option<String> {
-        Some(match *self {
-            Self::Completed => return None,
-            Self::TooFew { selector, found } => shortage(selector, found),
-            Self::GaveUp { node, holdup } => {
-                let why = describe(w, node, holdup);
-                let node = w.names.host_name(node);
-                tr!(
-                    "it gave up at {node} when its `patience` ran out: {why}",
-                    "它在 {node} 处等满 `patience` 后放弃了：{why}"
-                )
-            }
-            Self::StillAt { node, holdup } => {
+        None => match progress.holdup() {
+            Some((node, holdup)) => {
                 let why = describe(w, node, holdup);
                 let node = w.names.host_name(node);
                 tr!(
@@ -78,9 +53,10 @@ impl<'a> RoutineOutcome<'a> {
                     "运行结束时它还停在 {node}：{why}"
                 )
             }
-            Self::NotBegun => tr!("it had not begun when the run ended", "运行结束时它还没有开始"),
-        })
-    }
+            None if progress.is_over => return None,
+            None => tr!("it had not begun when the run ended", "运行结束时它还没有开始"),
+        },
+    })
 }
 
 fn shortage(selector: &Selector, found: usize) -> String {

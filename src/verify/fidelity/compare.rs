@@ -341,23 +341,14 @@ struct Pair<'a> {
     reason: Option<&'a str>,
 }
 
-/// Why a metric gets no statistical test.
-#[derive(Clone, Copy)]
-enum Exclusion<'a> {
-    Parameter,
-    Machine(&'a str),
-    OnlyRecorded,
-    OnlySimulated,
-}
-
 impl Pair<'_> {
     fn values<'v>(&self, side: &'v VariantSamples) -> &'v [f64] {
         side.metrics.get(self.metric).map_or(&[], Vec::as_slice)
     }
 
     fn rows(&self, options: &Options) -> Vec<Row> {
-        if let Some(exclusion) = self.exclusion() {
-            return vec![self.excluded_row(exclusion)];
+        if let Some(row) = self.excluded_row() {
+            return vec![row];
         }
         let simulated = self.values(self.simulated);
         let recorded = self.values(self.recorded);
@@ -373,34 +364,27 @@ impl Pair<'_> {
         rows
     }
 
-    fn exclusion(&self) -> Option<Exclusion<'_>> {
+    /// Returns the only row of a metric that gets no statistical test.
+    fn excluded_row(&self) -> Option<Row> {
         if PARAMETER_METRICS.contains(&self.metric) {
-            Some(Exclusion::Parameter)
+            Some(self.row(Kind::Parameter, Verdict::NotCompared))
         } else if let Some(reason) = self.reason {
-            Some(Exclusion::Machine(reason))
+            Some(Row {
+                notes: vec![reason.into()],
+                ..self.row(Kind::Machine, Verdict::NotCompared)
+            })
         } else if !self.simulated.metrics.contains_key(self.metric) {
-            Some(Exclusion::OnlyRecorded)
-        } else if !self.recorded.metrics.contains_key(self.metric) {
-            Some(Exclusion::OnlySimulated)
-        } else {
-            None
-        }
-    }
-
-    fn excluded_row(&self, exclusion: Exclusion<'_>) -> Row {
-        match exclusion {
-            Exclusion::Parameter => self.row(Kind::Parameter, Verdict::NotCompared),
-            Exclusion::Machine(reason) => {
-                Row { notes: vec![reason.into()], ..self.row(Kind::Machine, Verdict::NotCompared) }
-            }
-            Exclusion::OnlyRecorded => Row {
+            Some(Row {
                 notes: vec![tr!("missing from the simulation", "模拟中没有这项指标")],
                 ..self.row(Kind::OnlyRecorded, Verdict::Differs)
-            },
-            Exclusion::OnlySimulated => Row {
+            })
+        } else if !self.recorded.metrics.contains_key(self.metric) {
+            Some(Row {
                 notes: vec![tr!("missing from the recording", "录制中没有这项指标")],
                 ..self.row(Kind::OnlySimulated, Verdict::NotCompared)
-            },
+            })
+        } else {
+            None
         }
     }
 

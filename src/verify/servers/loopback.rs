@@ -67,89 +67,59 @@ pub(crate) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
 
 /// Lists everything in a plan that doesn't work with real processes on loopback.
 pub fn obstacles(plan: &Plan) -> Vec<String> {
-    find_obstacles(plan).iter().map(Obstacle::describe).collect()
-}
-
-/// A part of a plan that doesn't work with real processes on loopback.
-enum Obstacle<'a> {
-    TooManyProcesses { nodes: usize },
-    TooManyForProxy { nodes: usize },
-    WrongClock { node: &'a str },
-    DataOnDisk { node: &'a str },
-    Announces { node: &'a str, directive: String },
-    NeedsSimulatedClock,
-    Step { at: Dur, action: String },
-}
-
-impl Obstacle<'_> {
-    fn describe(&self) -> String {
-        match self {
-            Obstacle::TooManyProcesses { nodes } => tr!(
-                "the scenario has {nodes} nodes, but at most {MAX_PROCESSES} processes can be run",
-                "场景有 {nodes} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程"
-            ),
-            Obstacle::TooManyForProxy { nodes } => tr!(
-                "the scenario has {nodes} nodes, but slow and cut links work with at most {}",
-                "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {} 个",
-                proxy::MAX_NODES
-            ),
-            Obstacle::WrongClock { node } => tr!("{node} has a wrong clock", "{node} 的时钟不准"),
-            Obstacle::DataOnDisk { node } => {
-                tr!("{node} starts with data on its disk", "{node} 启动时磁盘上已有数据")
-            }
-            Obstacle::Announces { node, directive } => tr!(
-                "{node} sets {directive}, but on loopback, every address is 127.0.0.1",
-                "{node} 设置了 {directive}，但在回环接口上所有地址都是 127.0.0.1"
-            ),
-            Obstacle::NeedsSimulatedClock => tr!(
-                "roles, `for`, `times`, rolling restarts and declared data need the simulated clock",
-                "角色、`for`、`times`、滚动重启和声明的数据都需要模拟的时钟"
-            ),
-            Obstacle::Step { at, action } => tr!(
-                "at {at}: `{action}` cannot be done to processes on loopback",
-                "{at} 时：无法对回环接口上的进程执行 `{action}`"
-            ),
-        }
-    }
-}
-
-fn find_obstacles(plan: &Plan) -> Vec<Obstacle<'_>> {
     let mut obstacles = Vec::new();
     let nodes = plan.nodes.len();
     if nodes > MAX_PROCESSES {
-        obstacles.push(Obstacle::TooManyProcesses { nodes });
+        obstacles.push(tr!(
+            "the scenario has {nodes} nodes, but at most {MAX_PROCESSES} processes can be run",
+            "场景有 {nodes} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程"
+        ));
     }
     if proxy::is_needed(plan) && nodes > proxy::MAX_NODES {
-        obstacles.push(Obstacle::TooManyForProxy { nodes });
+        obstacles.push(tr!(
+            "the scenario has {nodes} nodes, but slow and cut links work with at most {}",
+            "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {} 个",
+            proxy::MAX_NODES
+        ));
     }
     obstacles.extend(plan.nodes.iter().flat_map(node_obstacles));
     if plan.has_routines() || plan.declared().bytes > 0 {
-        obstacles.push(Obstacle::NeedsSimulatedClock);
+        obstacles.push(tr!(
+            "roles, `for`, `times`, rolling restarts and declared data need the simulated clock",
+            "角色、`for`、`times`、滚动重启和声明的数据都需要模拟的时钟"
+        ));
     }
     for (_, step, trigger) in plan.scheduled() {
         if !is_possible(&step.action) || trigger.is_some() {
             let action = step_text(plan, &step.action, trigger.as_ref());
-            obstacles.push(Obstacle::Step { at: step.at, action });
+            let at = step.at;
+            obstacles.push(tr!(
+                "at {at}: `{action}` cannot be done to processes on loopback",
+                "{at} 时：无法对回环接口上的进程执行 `{action}`"
+            ));
         }
     }
     obstacles
 }
 
-fn node_obstacles(spec: &NodeSpec) -> Vec<Obstacle<'_>> {
+fn node_obstacles(spec: &NodeSpec) -> Vec<String> {
     let NodeSpec { name: node, clock, disk, conf, .. } = spec;
     let mut obstacles = Vec::new();
     if *clock != ClockSpec::default() {
-        obstacles.push(Obstacle::WrongClock { node });
+        obstacles.push(tr!("{node} has a wrong clock", "{node} 的时钟不准"));
     }
     if disk.rdb.is_some()
         || disk.aof.is_some()
         || disk.conf.is_some()
         || disk.sentinel_conf.is_some()
     {
-        obstacles.push(Obstacle::DataOnDisk { node });
+        obstacles.push(tr!("{node} starts with data on its disk", "{node} 启动时磁盘上已有数据"));
     }
-    for (name, _) in conf.changed().iter().filter(|(name, _)| name.contains("announce-")) {
-        obstacles.push(Obstacle::Announces { node, directive: name.to_string() });
+    for (directive, _) in conf.changed().iter().filter(|(name, _)| name.contains("announce-")) {
+        obstacles.push(tr!(
+            "{node} sets {directive}, but on loopback, every address is 127.0.0.1",
+            "{node} 设置了 {directive}，但在回环接口上所有地址都是 127.0.0.1"
+        ));
     }
     obstacles
 }

@@ -4,7 +4,7 @@ use super::kind::is_id;
 use super::table::is_link_state;
 use super::{Kind, kind, wrong_kind};
 use crate::base::wording::first_few;
-use crate::base::{Bilingual, Error, error, text};
+use crate::base::{Error, error, text};
 use crate::redis_output::{MAX_TEXT_ERRORS, TextError, parse_nodes};
 
 /// Returns the errors for a cleaned text in which no table of nodes was found.
@@ -24,61 +24,47 @@ pub fn errors_without_nodes(name: &str, text: &str) -> Vec<Error> {
 
 /// Words the errors of a text. If it is not a table of nodes at all, one error says so.
 pub(super) fn error_messages(name: &str, text: &str, errors: &[TextError]) -> Vec<Error> {
-    match OtherText::detect(text) {
-        Some(other) => vec![other.error().at(name)],
+    match not_a_table(text) {
+        Some(error) => vec![error.at(name)],
         None => first_few(errors.iter().map(|error| error.in_file(name).into()), MAX_TEXT_ERRORS),
     }
 }
 
-/// A text that is not a table of nodes, not even a damaged one.
-enum OtherText {
-    ForeignFormat(&'static str),
-    WrongKind(Bilingual),
-    Unknown,
-}
-
-impl OtherText {
-    fn detect(text: &str) -> Option<OtherText> {
-        if let Some(format) = foreign_format(text) {
-            return Some(OtherText::ForeignFormat(format));
-        }
-        if let Some(mistake) = wrong_kind(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
-            return Some(OtherText::WrongKind(mistake));
-        }
-        // Every line of a table has a link state, even if its id is damaged.
-        let has_link_state = text.split_whitespace().any(is_link_state);
-        let starts_with_id = text.split_whitespace().next().is_some_and(is_id);
-        (kind(text).is_none() && !has_link_state && !starts_with_id).then_some(OtherText::Unknown)
-    }
-
-    fn error(self) -> Error {
-        let command = Kind::ClusterNodes.command().unwrap_or_default();
-        match self {
-            OtherText::ForeignFormat(format) => error!(
-                "this is {format}, not the reply of a running node or sentinel",
-                "这是 {format} 文件，不是运行中的节点或哨兵的回复"
+/// Returns the error for a text that is not a table of nodes, not even a damaged one.
+fn not_a_table(text: &str) -> Option<Error> {
+    let command = Kind::ClusterNodes.command().unwrap_or_default();
+    if let Some(format) = foreign_format(text) {
+        let error = error!(
+            "this is {format}, not the reply of a running node or sentinel",
+            "这是 {format} 文件，不是运行中的节点或哨兵的回复"
+        )
+        .with_help(text!(
+            "pass the output of `{command}`, or run `slotscope what-if redis://HOST:PORT` with \
+             the address of a node or a sentinel",
+            "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
+             `slotscope what-if redis://HOST:PORT`"
+        ))
+        .with_optional_help((format == "YAML").then(|| {
+            text!(
+                "for a compose file, run `slotscope new my.toml --from FILE`, then \
+                 `slotscope what-if my.toml`",
+                "如果是 compose 文件，请先运行 `slotscope new my.toml --from FILE`，再运行 \
+                 `slotscope what-if my.toml`"
             )
-            .with_help(text!(
-                "pass the output of `{command}`, or run `slotscope what-if redis://HOST:PORT` with \
-                 the address of a node or a sentinel",
-                "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
-                 `slotscope what-if redis://HOST:PORT`"
-            ))
-            .with_optional_help((format == "YAML").then(|| {
-                text!(
-                    "for a compose file, run `slotscope new my.toml --from FILE`, then \
-                     `slotscope what-if my.toml`",
-                    "如果是 compose 文件，请先运行 `slotscope new my.toml --from FILE`，再运行 \
-                     `slotscope what-if my.toml`"
-                )
-            })),
-            OtherText::WrongKind(mistake) => Error::new(mistake),
-            OtherText::Unknown => {
-                error!("this is not the output of CLUSTER NODES", "这不是 CLUSTER NODES 的输出")
-                    .with_help(text!("save the output of `{command}`", "请保存 `{command}` 的输出"))
-            }
-        }
+        }));
+        return Some(error);
     }
+    if let Some(mistake) = wrong_kind(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
+        return Some(Error::new(mistake));
+    }
+    // Every line of a table has a link state, even if its id is damaged.
+    let has_link_state = text.split_whitespace().any(is_link_state);
+    let starts_with_id = text.split_whitespace().next().is_some_and(is_id);
+    if kind(text).is_some() || has_link_state || starts_with_id {
+        return None;
+    }
+    let error = error!("this is not the output of CLUSTER NODES", "这不是 CLUSTER NODES 的输出");
+    Some(error.with_help(text!("save the output of `{command}`", "请保存 `{command}` 的输出")))
 }
 
 /// Returns the name of the text's format, if it is one that no Redis command prints.

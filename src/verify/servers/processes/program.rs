@@ -1,6 +1,5 @@
 //! Finds a server executable, and asks it for its version.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -39,18 +38,34 @@ impl Program {
         }
         let path = path.unwrap_or(Path::new("redis-server"));
         note_input(path);
-        Program::at(path).map_err(|problem| problem.describe(path))
+        Program::at(path)
     }
 
-    fn at(path: &Path) -> Result<Program, UnusableProgram> {
+    fn at(path: &Path) -> Result<Program, String> {
+        let shown = path.display();
         let output = Command::new(path).arg("--version").stdin(Stdio::null()).output();
-        let output = output.map_err(UnusableProgram::CannotRun)?;
+        let output = output.map_err(|e| {
+            tr!(
+                "{shown}: {e}; expected the path of a redis-server or valkey-server",
+                "{shown}: {e}；应当是 redis-server 或 valkey-server 的路径"
+            )
+        })?;
         let Some(release) = Release::of_server(&String::from_utf8_lossy(&output.stdout)) else {
             let printed =
                 String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-            return Err(UnusableProgram::NotAServer { printed });
+            return Err(tr!(
+                "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
+                "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
+                printed.trim().lines().next().unwrap_or_default()
+            ));
         };
-        let version = release.version().ok_or(UnusableProgram::TooOld(release))?;
+        let version = release.version().ok_or_else(|| {
+            tr!(
+                "{shown} is {release}, but versions before {} are not supported",
+                "{shown} 是 {release}，但不支持早于 {} 的版本",
+                Version::ALL[0]
+            )
+        })?;
         // Make the path absolute, because each server starts in its own folder. A bare name is
         // looked up in PATH.
         let is_bare_name = path.components().count() <= 1;
@@ -83,35 +98,6 @@ pub(super) fn has_protected_bus(program: &Path) -> bool {
 pub(crate) fn search_path(name: &Path) -> Option<PathBuf> {
     let folders = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&folders).map(|folder| folder.join(name)).find(|path| path.is_file())
-}
-
-/// Why a path cannot serve as a [`Program`].
-enum UnusableProgram {
-    CannotRun(io::Error),
-    NotAServer { printed: String },
-    TooOld(Release),
-}
-
-impl UnusableProgram {
-    fn describe(&self, path: &Path) -> String {
-        let shown = path.display();
-        match self {
-            UnusableProgram::CannotRun(e) => tr!(
-                "{shown}: {e}; expected the path of a redis-server or valkey-server",
-                "{shown}: {e}；应当是 redis-server 或 valkey-server 的路径"
-            ),
-            UnusableProgram::NotAServer { printed } => tr!(
-                "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
-                "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
-                printed.trim().lines().next().unwrap_or_default()
-            ),
-            UnusableProgram::TooOld(release) => tr!(
-                "{shown} is {release}, but versions before {} are not supported",
-                "{shown} 是 {release}，但不支持早于 {} 的版本",
-                Version::ALL[0]
-            ),
-        }
-    }
 }
 
 /// Returns why the default redis-server and redis-cli can't be used, or `None` if they can.
