@@ -50,10 +50,6 @@ impl Stance {
         self.role != Role::Down && (self.is_frozen || self.is_blocked || at < self.busy_until)
     }
 
-    pub fn is_down_or_exiting(&self) -> bool {
-        self.role == Role::Down || self.work == Work::FinalSave
-    }
-
     pub fn refusal(&self) -> Option<Refusal> {
         match self.role {
             Role::Master(Master { answer: Answer::Refuses(refusal), .. }) => Some(refusal),
@@ -195,24 +191,6 @@ impl World {
             }
         }
         voters
-    }
-
-    /// Returns the other nodes of a node's shard: those that it had followed up to a moment, those
-    /// that had followed it, and so on.
-    #[doc(hidden)]
-    pub fn shard_mates_at(&self, node: HostId, at: SimTime) -> BTreeSet<HostId> {
-        let mut links = Vec::new();
-        for (_, change) in self.stances.changes.iter().take_while(|(time, _)| *time <= at) {
-            if let Change::Stance(replica, Stance { role: Role::Replica { master }, .. }) = change {
-                links.extend(master.map(|master| [*replica, master]));
-            }
-        }
-        let mut shard = BTreeSet::from([node]);
-        while let Some(link) = links.iter().find(|[a, b]| shard.contains(a) != shard.contains(b)) {
-            shard.extend(link);
-        }
-        shard.remove(&node);
-        shard
     }
 
     /// Returns the time up to which the record is final. Later changes may yet be forgotten.
