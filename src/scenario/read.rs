@@ -193,6 +193,13 @@ impl Reader {
         each: &mut dyn FnMut(&str, &Value<'_>, &mut Reader),
     ) -> bool {
         let known: Vec<&str> = keys.iter().map(|k| k.name.as_str()).collect();
+        if !matches!(value.get_ref(), DeValue::Table(_))
+            && let Some(first) = known.first()
+        {
+            let help = tr!("write it as `{{ {first} = ... }}`", "请写成 `{{ {first} = ... }}`");
+            self.report(value.span(), mismatch(value, TABLE), Some(help));
+            return false;
+        }
         self.entries(value, &mut |key, value, reader| {
             if known.contains(&key.get_ref().as_str()) {
                 each(key.get_ref(), value, reader);
