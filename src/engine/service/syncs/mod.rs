@@ -66,7 +66,11 @@ impl Syncs {
                 reader.read(w, event);
             }
         }
-        reader.finish(w.now())
+        let mut syncs = reader.finish(w.now());
+        // CLUSTER RESET makes a replica a master without an event.
+        let is_master = |host: HostId| w.server(host).is_some_and(|server| server.is_master());
+        syncs.gaps.retain(|&(host, gap)| gap.is_over || !is_master(host));
+        syncs
     }
 
     /// Counts the full synchronisations with this cause or, for `None`, the partial ones.
