@@ -138,8 +138,15 @@ fn outdated_opinions(cx: &AttemptContext<'_>, suspected: SimTime) -> Vec<String>
 }
 
 fn demotion(cx: &AttemptContext<'_>, node: HostId, until: SimTime) -> Option<Demotion> {
+    let hands_over = |e: &Event| e.host == node && matches!(e.fact, Fact::FailoverRequested { .. });
+    let has_handed_over = latest_first(cx, until).any(hands_over);
     let (at, new_master) = latest_first(cx, until).find_map(|e| match e.fact {
         Fact::ReplicaofEnabled { ip, port, .. } if e.host == node => {
+            Some((e.at, Place { ip, port }))
+        }
+        Fact::ConnectingToMaster { ip, port, again: false }
+            if e.host == node && has_handed_over =>
+        {
             Some((e.at, Place { ip, port }))
         }
         _ => None,
