@@ -56,7 +56,9 @@ fn with_all_evidence_the_harm_is_seen() {
     for case @ (_, _, sweep) in sweep::every(4, HARMFUL) {
         let words = format!("t.toml --sweep {sweep} --trials {TRIALS} --fail-if-worse");
         let report = lab_with(case).run_with_exit(1, &words);
-        report.has(&["--fail-if-worse fails. With "]);
+        let (key, _) = sweep.split_once('=').expect("a sweep");
+        let (_, reason) = report.err.split_once("--fail-if-worse fails. ").expect("a reason");
+        assert!(reason.contains(key), "{reason}");
         report.lacks(&["Not measured"]);
     }
 }
