@@ -8,13 +8,15 @@ use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::episodes::{Blame, Episode};
 use crate::analysis::explain::outage::{
-    self, spared_sentence, stalls_sentence, story, way_off_replica, why_stuck,
+    self, spared_sentence, stalls_sentence, story, why_on_replica, why_stuck,
 };
 use crate::analysis::explain::summary::Summary;
 use crate::base::tr;
 use crate::service::{Account, Outage, Reason, Span};
 use crate::slot::SLOTS;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::support::report::{
+    Cell, Column, Report, Table, Tone, abbreviated_names, counted, grouped,
+};
 use crate::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
@@ -117,9 +119,14 @@ pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
     for stuck in summary.stuck.iter().take(most) {
         report.text(why_stuck(w, stuck));
-        if let Some(way) = way_off_replica(w, stuck) {
-            report.text(way);
+        if let Some(why) = why_on_replica(w, stuck) {
+            report.text(why);
         }
+    }
+    if summary.stuck.len() > most {
+        let others = summary.stuck[most..].iter().map(|stuck| w.names.host_name(stuck.client));
+        let others = abbreviated_names(&Vec::from_iter(others));
+        report.text(tr!("Also stuck: {others}.", "同样写不进去的还有 {others}。"));
     }
 }
 

@@ -6,7 +6,7 @@ use super::losses::LostWrites;
 use super::outage::names;
 use crate::base::{Dur, tr};
 use crate::check::ledger::LossCourse;
-use crate::redis::tools::clients::history::Setback;
+use crate::redis::tools::clients::{LibraryRules, history::Setback};
 use crate::service::{Account, MIN_OUTAGE, Outage, StuckClient};
 use crate::support::report::abbreviated_names;
 use crate::trace::HostId;
@@ -122,22 +122,35 @@ pub(crate) fn why_stuck(w: &World, stuck: &StuckClient) -> String {
     )
 }
 
-/// Says how a client that is stuck on a replica would leave it, if its library keeps it there.
-pub(crate) fn way_off_replica(w: &World, stuck: &StuckClient) -> Option<String> {
+/// Says what keeps a client on a replica: its address, or its library.
+pub(crate) fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
     let app = w.client(stuck.client)?.app()?.spec();
-    if stuck.setback != Setback::ReadOnly || !app.stays_on_replica() {
+    if stuck.setback != Setback::ReadOnly {
         return None;
     }
-    let library = app.rules.name;
+    if let Some(endpoint) = app.endpoint
+        && (endpoint.closes_connections || !app.stays_on_replica())
+    {
+        let time = endpoint.moves_after.readable();
+        return Some(tr!(
+            "Its address follows a new master only after {time} (`moves-after`).",
+            "它的地址要过 {time} 才指向新的主节点（`moves-after`）。"
+        ));
+    }
+    if !app.stays_on_replica() {
+        return None;
+    }
+    let has_library = app.rules.name != LibraryRules::PLAIN.name;
+    let library = if has_library { app.rules.name } else { w.names.host_name(stuck.client) };
     Some(match app.rules.standalone.reconnect_option {
-        Some(option) if app.endpoint.is_some() => tr!(
+        Some(option) => tr!(
             "{library} keeps such a connection, unless {option} is set (`reconnect-on-readonly`).",
             "{library} 会继续使用这个连接，除非设置了 {option}（`reconnect-on-readonly`）。"
         ),
-        _ => tr!(
-            "It keeps such a connection, unless the application closes it \
+        None => tr!(
+            "{library} keeps such a connection, unless the application closes it \
              (`reconnect-on-readonly`).",
-            "它会继续使用这个连接，除非应用自己把它关掉（`reconnect-on-readonly`）。"
+            "{library} 会继续使用这个连接，除非应用自己把它关掉（`reconnect-on-readonly`）。"
         ),
     })
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
     describe_setback, outages_sentence, second_master_sentence, spared_sentence, split_sentence,
-    stalls_sentence, stuck_sentence, way_off_replica, why_stuck,
+    stalls_sentence, stuck_sentence, why_on_replica, why_stuck,
 };
 use super::recap::{KeyMoment, Recap};
 use crate::base::tr;

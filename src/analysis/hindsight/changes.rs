@@ -85,6 +85,7 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
             changes.add_for_sentinels(monitor, sentinels.len());
         }
         changes.add("replicas", replicas + 1, NoRecovery);
+        changes.add_for_connections(&file, plan);
     }
     let app = plan.clients.iter().find_map(|client| match &client.spec {
         ClientSpec::App(app) => Some(app),
@@ -93,7 +94,6 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     if let Some(app) = app {
         changes.add_for_app(app, replicas);
     }
-    changes.add_for_endpoints(plan);
     if conf.save.is_empty() && !conf.appendonly {
         changes.add("save", "60 1", LostData);
     }
@@ -115,6 +115,20 @@ fn adds_nodes(setting: &Setting) -> bool {
 fn replicas_per_master(file: &toml::Table) -> usize {
     let given = file.get("cluster").and_then(|table| table.get("replicas-per-master"));
     given.and_then(toml::Value::as_integer).unwrap_or(1) as usize
+}
+
+/// Returns the name or the index by which a setting finds each `[[client]]`, with its first client.
+fn client_tables<'a>(file: &toml::Table, plan: &'a Plan) -> Vec<(String, &'a ClientSpec)> {
+    let tables = file.get("client").and_then(toml::Value::as_array).into_iter().flatten();
+    let mut found = Vec::new();
+    let mut first = 0;
+    for (index, table) in tables.enumerate() {
+        let Some(client) = plan.clients.get(first) else { break };
+        let name = table.get("name").and_then(toml::Value::as_str);
+        found.push((name.map_or(index.to_string(), String::from), &client.spec));
+        first += table.get("count").and_then(toml::Value::as_integer).unwrap_or(1) as usize;
+    }
+    found
 }
 
 /// Returns whether a fault of the network lists the nodes on its far side.
@@ -185,27 +199,35 @@ impl Changes {
         }
     }
 
-    /// Adds the ways in which an application leaves a former master sooner.
-    fn add_for_endpoints(&mut self, plan: &Plan) {
-        for client in &plan.clients {
-            let ClientSpec::App(app) = &client.spec else { continue };
-            let Some(endpoint) = app.endpoint else { continue };
-            let is_like_all = plan.clients.iter().all(|other| other.spec == client.spec);
-            let table =
-                if is_like_all { "client".into() } else { format!("client.{}", client.name) };
-            if app.stays_on_replica() {
-                self.add(&format!("{table}.reconnect-on-readonly"), true, StuckClient);
+    /// Adds the ways in which applications leave a former master sooner.
+    fn add_for_connections(&mut self, file: &toml::Table, plan: &Plan) {
+        let tables = client_tables(file, plan);
+        let mut add = |key: &str, value: &str, needs_it: fn(&AppSpec) -> bool| {
+            let mut settings = Vec::new();
+            for (name, spec) in &tables {
+                if matches!(spec, ClientSpec::App(app) if needs_it(app)) {
+                    settings.push(setting(&format!("client.{name}.{key}"), value));
+                }
             }
-            if !endpoint.closes_connections {
-                self.add(&format!("{table}.endpoint.closes-connections"), true, StuckClient);
+            // Under sentinels, drills add clients, which a setting for all would change too.
+            if settings.len() == tables.len() && !settings.is_empty() && !plan.has_sentinels() {
+                settings = vec![setting(&format!("client.{key}"), value)];
             }
-            if endpoint.moves_after > Dur::secs(1) {
-                self.add(&format!("{table}.endpoint.moves-after"), "1s", StuckClient);
+            if !settings.is_empty() {
+                self.add_together(settings, StuckClient);
             }
-            if is_like_all {
-                return;
-            }
-        }
+        };
+        add("reconnect-on-readonly", "true", AppSpec::stays_on_replica);
+        add("endpoint.closes-connections", "true", |app| {
+            app.endpoint.is_some_and(|endpoint| !endpoint.closes_connections)
+        });
+        add("endpoint.moves-after", "1s", |app| {
+            app.endpoint.is_some_and(|endpoint| endpoint.moves_after > Dur::secs(1))
+        });
+        add("connect-timeout", "1s", |app| {
+            let is_slow = app.rules.connect_timeout.is_none_or(|time| time > Dur::secs(1));
+            app.endpoint.is_some() && is_slow
+        });
     }
 
     fn add_for_durability(&mut self, conf: &Config, replicas: usize) {

@@ -105,7 +105,8 @@ impl PairedRuns<'_> {
             HarmKind::Failovers => {
                 matches!(self.occasion, Occasion::Drill(fault) if fault.is_brief)
             }
-            HarmKind::Latency => true,
+            // The latency of a stuck client leaves out its writes, which are the slow requests.
+            HarmKind::Latency => self.gain != HarmKind::StuckClient,
             _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
         })
     }

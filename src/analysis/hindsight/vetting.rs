@@ -248,6 +248,10 @@ impl Round {
             }
             has_harm |= before.is_notable || after.is_notable;
         }
-        !has_harm && !help.change.settings.iter().all(|setting| setting.duration().is_some())
+        // The delay of an address is no timeout: a shorter one does not depend on the timing.
+        let is_timeout = |setting: &Setting| {
+            setting.duration().is_some() && !setting.key.ends_with("moves-after")
+        };
+        !has_harm && !help.change.settings.iter().all(is_timeout)
     }
 }

@@ -211,6 +211,11 @@ fn main_harms<'a>(study: &'a Study<'a>) -> Vec<Vec<&'a Row>> {
         if !study.is_comparison() {
             metrics.extend(harms.first().map(|row| &row.metric));
             metrics.extend([&study.downtime, &Metric::ReshardTime]);
+            let is_stuck = |client| study.has_occurred(&Metric::Stuck(client));
+            if study.clients().into_iter().any(is_stuck) && !study.has_occurred(&Metric::NoRecovery)
+            {
+                metrics.push(&Metric::Gap);
+            }
         }
         metrics.push(&Metric::Lost);
     }

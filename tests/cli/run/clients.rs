@@ -214,3 +214,10 @@ fn reads_behind_an_address_go_to_a_running_replica() {
     let counts = writes(PLAIN, &format!("{client}, keys = 5"), lagging);
     assert!(counts["stale_reads"].as_u64() > Some(50), "{counts}");
 }
+
+#[test]
+fn a_busy_redisson_has_enough_connections_to_the_former_master() {
+    let counts =
+        writes(PLAIN, "kind = 'app', library = 'redisson', workers = 8, think = '1ms'", SWITCH);
+    assert!(counts["longest_gap_ms"].as_f64() > Some(9000.0), "{counts}");
+}

@@ -22,6 +22,7 @@ use crate::analysis::advice::{Advice, Case, advise};
 use crate::base::{Dur, Localized, SimTime, localized};
 use crate::check::Book;
 use crate::rerun::Workers;
+use crate::service::Account;
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, time_travel::Timeline};
 
@@ -100,10 +101,13 @@ impl AdviceQuestion {
         }
         let directory = Directory::of_run(world);
         let plan = advice.as_ref().and_then(|advice| advice.plans().first());
+        let stuck_clients = Account::of(world).stuck_clients(world);
+        let stuck = stuck_clients.iter().find(|stuck| !stuck.span.is_over);
         Some(Consultation {
             at: self.at.since(world.formed_at.unwrap_or_default()),
             has_later_steps: change_times(world).any(|at| at > self.at),
             stall: diagnosis.stall(world),
+            stuck_client: stuck.map(|stuck| world.names.host_name(stuck.client).into()),
             tasks: plan.map_or(Vec::new(), |plan| task::tasks_of(&plan.remedy, world)),
             diagnosis,
             directory,
@@ -142,6 +146,8 @@ pub(crate) struct Consultation {
     has_later_steps: bool,
     diagnosis: Diagnosis,
     stall: Option<Stall>,
+    /// A client that cannot write, although the servers would let it.
+    stuck_client: Option<String>,
     directory: Directory,
     /// `None` if the deployment is healthy.
     advice: Option<Advice>,

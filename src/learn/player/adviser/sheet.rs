@@ -59,6 +59,15 @@ impl Consultation {
     }
 
     fn verdict(&self) -> Vec<SheetEntry> {
+        if let (Standing::Healthy, Some(client)) = (self.diagnosis.standing(), &self.stuck_client) {
+            let verdict = tr!(
+                "At {}: The servers are healthy, but {client} cannot write. `review` tries what \
+                 would have helped.",
+                "{} 时：服务器一切正常，但 {client} 写不进去。`review` 可以试验哪些改动有用。",
+                self.time()
+            );
+            return vec![SheetEntry::sentence(verdict, Ink::Warn)];
+        }
         let ink = match self.diagnosis.standing() {
             Standing::Healthy => Ink::Good,
             Standing::Degraded => Ink::Warn,

@@ -47,6 +47,17 @@ impl Lower {
                 .is_some_and(|it| *it.get_ref()),
         };
         self.declare_throughput(client, &mut app);
+        if let Some(reconnects) = &client.reconnect_on_readonly
+            && !reconnects.get_ref()
+            && !app.stays_on_replica()
+        {
+            self.notes.push(tr!(
+                "`reconnect-on-readonly = false` has no effect, because `{}` always leaves a \
+                 replica",
+                "`{}` 遇到从节点总会离开，所以 `reconnect-on-readonly = false` 不起作用",
+                app.rules.name
+            ));
+        }
         Some(ClientSpec::App(Box::new(app)))
     }
 

@@ -259,7 +259,9 @@ impl App {
 
     /// Requests the slot map and starts the workload.
     pub fn begin(&mut self, cx: &mut Cx<'_>) {
-        if self.discovery != Discovery::Endpoint {
+        if self.discovery == Discovery::Endpoint {
+            self.open_idle_connections(cx);
+        } else {
             self.start_refresh(cx, None);
         }
         match self.spec.load {

@@ -22,6 +22,14 @@ pub(crate) struct Backends {
 }
 
 impl App {
+    pub(super) fn open_idle_connections(&mut self, cx: &mut Cx<'_>) {
+        let Some(master) = self.master() else { return };
+        for _ in 0..self.spec.rules.standalone.idle_connections {
+            let link = self.links.add(master, false);
+            self.open_link(cx, link);
+        }
+    }
+
     pub(super) fn move_endpoint(&mut self, cx: &mut Cx<'_>, backends: &Backends) {
         let former = self.master();
         self.topology.set_only_shard(backends.master, &backends.replicas);

@@ -122,6 +122,12 @@ impl Links {
         self.pools.get(usize::from(node)).is_some_and(|pool| !pool.idle.is_empty())
     }
 
+    /// Returns the unused connections to a node, whichever pool has them.
+    pub fn idle_to(&self, node: Node) -> Vec<LinkId> {
+        let idle = self.pools.iter().flat_map(|pool| pool.idle.iter().copied());
+        idle.filter(|&link| self.get(link).node == node).collect()
+    }
+
     /// Returns the established connections to a node.
     pub fn open_to(&self, node: Node) -> Vec<LinkId> {
         let all = (0..self.links.len() as u32).map(LinkId);

@@ -6,7 +6,7 @@ use super::discovery::Discovery;
 use super::history::{LONG_WAIT, Setback};
 use super::lanes::{Activity, Lane, LaneId, NEVER};
 use super::library::{Backoff, OnBusy, OnFailure, OnMoved};
-use super::links::Expected;
+use super::links::{Expected, Link};
 use super::sentinel_rules::OnReadOnly;
 use super::topology::NO_INDEX;
 use super::{Outcome, history, redirect_target};
@@ -113,8 +113,8 @@ impl App {
             return;
         };
         let link = self.lanes[id].link;
-        let is_shared = self.links.get(link).shared;
-        if policy == OnReadOnly::CloseAndRetry && is_shared {
+        let Link { node, shared, .. } = *self.links.get(link);
+        if policy == OnReadOnly::CloseAndRetry && shared {
             self.break_link(cx, link);
             // The command waits for the new connection, which costs no retry.
             if self.spec.rules.retries > 0 {
@@ -123,6 +123,13 @@ impl App {
             }
         } else if policy == OnReadOnly::CloseAndRetry {
             self.drop_link(cx, link);
+            // Without an option for that, the application has to empty the whole pool.
+            let has_option = self.spec.rules.standalone.reconnect_option.is_some();
+            if self.spec.reconnects_on_read_only && !has_option {
+                for other in self.links.idle_to(node) {
+                    self.drop_link(cx, other);
+                }
+            }
         }
         if policy == OnReadOnly::Fail || !self.consume_retry(id) {
             self.finish_command(cx, id, Outcome::Refused, text);

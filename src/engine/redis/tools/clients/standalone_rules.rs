@@ -14,6 +14,8 @@ pub struct StandaloneRules {
     pub doc: &'static str,
     /// The option with which the library reconnects after READONLY.
     pub reconnect_option: Option<&'static str>,
+    /// The connections that its pool opens before any command needs them.
+    pub idle_connections: u32,
     pub on_failure: OnFailure,
     pub on_read_only: OnReadOnly,
     pub retries: u32,
@@ -28,6 +30,7 @@ impl StandaloneRules {
         source: "no library",
         doc: "keeps the connection after READONLY; never retries",
         reconnect_option: None,
+        idle_connections: 0,
         on_failure: OnFailure::BackOff,
         on_read_only: OnReadOnly::Fail,
         retries: 0,
@@ -61,10 +64,11 @@ impl StandaloneRules {
     };
 
     /// Not modelled: `dnsMonitoringInterval`. If the address is a DNS name, Redisson closes its
-    /// connections within 5 s of a change.
+    /// connections within 5 s of a change. Nor does it open lost connections again in advance.
     pub const REDISSON: StandaloneRules = StandaloneRules {
-        source: "RedisExecutor.checkAttemptPromise",
-        doc: "keeps the connection after READONLY, and retries four times",
+        source: "RedisExecutor.checkAttemptPromise, SingleServerConfig",
+        doc: "keeps its 24 connections after READONLY, and retries four times",
+        idle_connections: 24,
         on_read_only: OnReadOnly::Retry,
         retries: 4,
         ..StandaloneRules::PLAIN

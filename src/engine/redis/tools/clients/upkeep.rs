@@ -71,6 +71,9 @@ impl App {
         if self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(link)) {
             self.request_map(cx, link);
         }
+        if waiting.is_empty() && self.discovery == Discovery::Endpoint {
+            self.links.release(link);
+        }
         for lane in waiting {
             if self.lanes[lane].waits_for(link) {
                 self.transmit(cx, lane);

@@ -34,9 +34,11 @@ impl<'a> Evidence<'a> {
         Evidence { world: timeline.world(), accounts, service, account }
     }
 
-    /// Returns whether there has been an outage or a lost write.
+    /// Returns whether there has been an outage, a lost write or a stuck client.
     pub fn has_damage(&self) -> bool {
-        self.account.downtime() >= NOTICEABLE || self.latest_loss().is_some()
+        self.account.downtime() >= NOTICEABLE
+            || self.latest_loss().is_some()
+            || !self.account.stuck_clients(self.world).is_empty()
     }
 
     pub fn has_replaced_dead_master(&self) -> bool {

@@ -230,6 +230,11 @@ fn verdict(hindsight: &Hindsight) -> String {
         return too_long_text();
     }
     let mut sentences = vec![harm_text(harm)];
+    let stuck = harm.amount(HarmKind::StuckClient);
+    if stuck.is_notable {
+        let time = amount_text(HarmKind::StuckClient, stuck);
+        sentences.push(tr!("A client is stuck for {time}.", "有客户端 {time} 无法写入。"));
+    }
     if !untried.is_empty() {
         let changes = counted(untried.len(), "change", "项改动");
         let text = tr!("It is too long to try {changes}.", "运行太长，有 {changes}没有试。");
