@@ -47,5 +47,5 @@ fn a_client_that_is_stuck_on_a_replica_gets_a_review() {
     user.palette().type_in("incidents/one-address").press(KeyCode::Enter);
     user.enter("go 12").sees("a replica answered READONLY").sees("^R review");
     user.enter("advise").sees("The servers are healthy, but shop cannot write.");
-    user.ctrl('r').sees("A client is stuck for").sees("client.reconnect-on-readonly=true");
+    user.ctrl('r').sees("stuck for 11.8 s").sees("client.reconnect-on-readonly=true");
 }

@@ -606,15 +606,20 @@ mod tests {
     #[test]
     fn unknown_releases_follow_the_one_before() {
         let note = |name: &str| Version::read(name).expect("a release").substitute_note();
-        for (name, older) in [
-            ("redis-8.12.1", "redis-8.10"),
-            ("redis-7.4.9", "redis-7.4"),
-            ("valkey-10.0", "valkey-9.2"),
-        ] {
+        for (name, older) in [("redis-8.12.1", "redis-8.10"), ("valkey-10.0", "valkey-9.2")] {
             let note = note(name).expect("a note");
             assert!(note.ends_with(&format!("it follows those of {older}")), "{note}");
         }
         assert_eq!(["redis-6.2.0", "redis-7.2", "valkey-8.0.3"].map(note), [None, None, None]);
+    }
+
+    #[test]
+    fn a_patch_release_is_compared_with_other_series_only() {
+        let [patch, own, other] =
+            ["redis-7.4.9", "redis-7.4", "redis-8.0"].map(|name| Version::read(name).unwrap());
+        assert_eq!(patch.substitute(), Some(own));
+        assert!(!patch.is_unknown_among(&[patch, other]));
+        assert!(patch.is_unknown_among(&[patch, own]));
     }
 
     /// Rules that no unit test covers, each with the reason.

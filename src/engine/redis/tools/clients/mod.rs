@@ -64,7 +64,7 @@ pub enum ClientSpec {
 
 impl ClientSpec {
     /// Returns the address of an application that knows only one.
-    pub fn endpoint(&self) -> Option<Endpoint> {
+    pub(crate) fn endpoint(&self) -> Option<Endpoint> {
         if let ClientSpec::App(app) = self { app.endpoint } else { None }
     }
 }
