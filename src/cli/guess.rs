@@ -1,6 +1,6 @@
 //! Turns a command line that was guessed into one that works, for the hint of its error.
 //!
-//! The first mistake is corrected by meaning, or else by spelling, and then the next one. A line is
+//! The first mistake is corrected by meaning, or else as a typo, and then the next one. A line is
 //! only suggested if it parses, all its options have an effect, and its settings exist.
 
 use std::collections::BTreeSet;
@@ -11,7 +11,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 
 use super::unused;
-use crate::params::nearest;
+use crate::params::mistyped;
 use crate::redis::rules::Version;
 use crate::rerun::drills::StandardFault;
 use crate::scenario::{Directives, Loaded, library, vary::Setting};
@@ -19,8 +19,8 @@ use crate::scenario::{Directives, Loaded, library, vary::Setting};
 /// What people type, and what it is called here. `{}` is the value of an option, and `{half}` half
 /// of it. Two words are joined with a hyphen. Options also stand for words in place of a scenario.
 const MEANINGS: &[(&str, &str)] = &[
-    ("learn-list lesson-list list-lessons tutorials courses", "lessons"),
-    ("list ls examples presets run-list scenario-list list-scenarios", "scenarios"),
+    ("list-lessons tutorials courses", "lessons"),
+    ("list ls examples presets list-scenarios", "scenarios"),
     ("learn lesson tutorial teach tour course quiz", "play 1"),
     ("demo tui ui watch replay rewind step view show visualize", "play failover"),
     ("interactive repl shell console debug run-step run-tui run-interactive run-watch", "play"),
@@ -47,7 +47,8 @@ const MEANINGS: &[(&str, &str)] = &[
     ("--timeout --node-timeout", "--set cluster-node-timeout={}"),
     ("--timeout --down-after", "--set down-after-milliseconds={}"),
     ("--timeout --node-timeout", "--timeout {}"),
-    ("--shards --primaries", "--masters {}"),
+    ("--shards --primaries --num-masters", "--masters {}"),
+    ("--packet-loss", "--loss {}"),
     ("--nodes", "--masters {half}"),
     ("--nodes", "--masters {} --replicas 0"),
     ("--seed", "--seeds {}..{}"),
@@ -73,36 +74,25 @@ const USUAL_SCENARIOS: [&str; 2] = ["failover", "sentinel-failover"];
 /// The commands that do different things with the same run, so that one can replace another.
 const RUNNING_COMMANDS: [&str; 5] = ["run", "play", "export", "lab", "explain"];
 const MAX_TRIES: usize = 100;
-const MAX_LEFT_OUT: usize = 6;
 
 /// The arguments of a command line, without the program's name.
 type Line = Vec<String>;
 
-/// A line that works.
-pub(super) struct Correction {
-    pub line: Line,
-    /// The words at the end of the typed line for which nothing was found.
-    pub left_out: Line,
-}
-
-/// Returns the line that was probably meant. It never leaves out the word that was rejected.
-pub(super) fn correct(typed: &[String], rejected: &str) -> Option<Correction> {
+/// Returns the line that was probably meant, which does all that the typed one asks for. If only
+/// the command is clear, returns the line for its help.
+pub(super) fn correct(typed: &[String], rejected: &str) -> Option<Line> {
     let mut program = super::command();
     program.build();
-    let shortest = position_of(typed, rejected).map_or(typed.len(), |at| at + 1);
-    for length in (shortest..=typed.len()).rev().take(MAX_LEFT_OUT).chain([shortest]) {
-        let (kept, left_out) = typed.split_at(length);
-        let splits_option = kept.last().is_some_and(|word| word.starts_with('-'))
-            && left_out.first().is_some_and(|word| !word.starts_with('-'));
-        if !splits_option && let Some(line) = search(&mut program, kept.to_vec()) {
-            return (line != kept).then(|| Correction { line, left_out: left_out.to_vec() });
-        }
+    if let Some(line) = search(&mut program, typed.to_vec()) {
+        return (line != typed).then_some(line);
     }
-    // A misspelt command may need arguments that cannot be guessed.
-    let near = nearest(rejected, listed_commands(&program).map(Command::get_name))?;
-    let line = vec![near.into(), "--help".into()];
-    (near != rejected && !rejected.starts_with('-'))
-        .then_some(Correction { line, left_out: vec![] })
+    let before = &typed[..position_of(typed, rejected)?];
+    if find_command(&program, before).is_some_and(|(_, it)| it.get_name() != "help") {
+        return None;
+    }
+    let names = Vec::from_iter(listed_commands(&program).map(Command::get_name));
+    let meant = meanings(rejected).concat().into_iter().find(|word| names.contains(word));
+    Some(vec![meant.or_else(|| mistyped(rejected, names))?.into(), "--help".into()])
 }
 
 /// Returns the first word in the place of a scenario that names neither a built-in one nor a file.
@@ -166,6 +156,10 @@ fn check(program: &mut Command, line: &[String]) -> Result<(), Vec<Line>> {
             let version = version_of(&line[at]).filter(|_| line[at - 1] == "--version")?;
             Some(vec![replaced(line, at, 1, &[&version])])
         }),
+        ErrorKind::ArgumentConflict => {
+            let filler = (2..line.len()).find(|&at| FILLERS.contains(&line[at].as_str()));
+            filler.map(|at| vec![replaced(line, at, 1, &[])])
+        }
         ErrorKind::InvalidValue => Some(with_other_commands(program, line)),
         ErrorKind::MissingRequiredArgument if lacks_scenario(&error) => find_command(program, line)
             .map(|(at, _)| USUAL_SCENARIOS.map(|name| replaced(line, at + 1, 0, &[name])).into()),
@@ -267,8 +261,8 @@ fn for_command(program: &Command, line: &[String], at: usize) -> Vec<Line> {
         lines.push(replaced(line, at, 1, &["run", &format!("--{word}")]));
     }
     let names = listed_commands(program).map(Command::get_name);
-    lines.extend(nearest(word, names).map(|name| replaced(line, at, 1, &[name])));
-    lines.extend(library::nearest(word).map(|name| replaced(line, at, 1, &["play", &name])));
+    lines.extend(mistyped(word, names).map(|name| replaced(line, at, 1, &[name])));
+    lines.extend(library::mistyped(word).map(|name| replaced(line, at, 1, &["play", &name])));
     lines
 }
 
@@ -282,6 +276,9 @@ fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
         lines.extend(["run", "slot"].map(|command| replaced(line, 0, 0, &[command])));
         return lines;
     };
+    if key == "list" && scenario_argument(command).is_some() {
+        return vec![listing(line)];
+    }
     let mut lines = Vec::new();
     for meaning in meanings(&format!("{}-{key}", command.get_name())) {
         lines.push(replaced(&replaced(line, at, 1, &[]), command_at, 1, &meaning));
@@ -295,12 +292,8 @@ fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     }
     if !commands_with(program, name).is_empty() {
         lines.extend(with_other_commands(program, line));
-    } else if let Some(near) = nearest(name, options(command).iter().map(String::as_str)) {
+    } else if let Some(near) = mistyped(name, options(command).iter().map(String::as_str)) {
         lines.push(replaced(line, at, 1, &[&line[at].replacen(name, near, 1)]));
-    }
-    // The first word of `--packet-loss` or `--num-masters` adds nothing.
-    if let Some((_, rest)) = line[at].trim_start_matches('-').split_once('-') {
-        lines.push(replaced(line, at, 1, &[&format!("--{rest}")]));
     }
     lines
 }
@@ -318,6 +311,9 @@ fn with_other_commands(program: &Command, line: &[String]) -> Vec<Line> {
 fn for_word(line: &[String], at: usize) -> Vec<Line> {
     let word = &line[at];
     let option = format!("--{word}");
+    if word == "list" {
+        return vec![listing(line)];
+    }
     if word.contains('=') {
         return vec![replaced(line, at, 1, &[&option])];
     }
@@ -336,9 +332,15 @@ fn for_word(line: &[String], at: usize) -> Vec<Line> {
         }
     }
     if library::find(word).is_none() {
-        lines.extend(library::nearest(word).map(|name| replaced(line, at, 1, &[&name])));
+        lines.extend(library::mistyped(word).map(|name| replaced(line, at, 1, &[&name])));
     }
     lines
+}
+
+/// Returns the command that lists what the command of this line can open.
+fn listing(line: &[String]) -> Line {
+    let is_for_lessons = line.iter().any(|word| word == "play" || word == "lessons");
+    vec![if is_for_lessons { "lessons" } else { "scenarios" }.into()]
 }
 
 /// An option as it was typed.

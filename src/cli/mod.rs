@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::sync::LazyLock;
 use std::{ffi::OsString, process::ExitCode};
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 
 use crate::base::{Error, Localized, localized, tr};
@@ -139,8 +139,10 @@ static VERSION: LazyLock<String> =
     "Redis Cluster、Valkey Cluster 和 Redis Sentinel 的确定性模拟器"
 ))]
 #[command(after_help = tr!(
-    "Without a command, the player opens. `slotscope COMMAND --help` describes one.",
-    "不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
+    "`learn` is short for `play 1`, and `bench` for `slot --bench`.\n\
+     Without a command, the player opens. `slotscope COMMAND --help` describes one.",
+    "`learn` 是 `play 1` 的简写，`bench` 是 `slot --bench` 的简写。\n\
+     不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
 ))]
 struct GlobalOptions {
     #[arg(long, global = true, display_order = 900, value_parser = parse_lang)]
@@ -237,33 +239,21 @@ fn with_conventions(command: clap::Command) -> clap::Command {
         .arg(json.help(tr!("Same as --format json", "等同于 --format json")))
 }
 
-/// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
-/// that name or, if there is none, the lesson with that number.
 fn parse_arguments() -> ArgMatches {
-    let mut words = typed::normalize_arguments(&command(), std::env::args_os().collect());
+    let mut words = Vec::from_iter(std::env::args_os());
+    let in_any_language = command();
+    typed::expand_alias(&in_any_language, &mut words);
+    let words = typed::normalize_arguments(&in_any_language, words);
     // Help and errors are written while the arguments are parsed, so the language comes first.
     resolve_lang(typed::find_lang_option(&words)).make_current();
     let mut program = command();
-    let error = match program.try_get_matches_from_mut(&words) {
-        Ok(found) => {
-            let unknown = guess::unknown_scenario(&program, &found);
-            match unknown.and_then(|name| usage_error::for_scenario(&name, &words)) {
-                Some(error) => reject(error),
-                None => return found,
-            }
-        }
-        Err(error) => error,
-    };
-    if let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand)
-        && word.bytes().all(|b| b.is_ascii_digit())
-    {
-        let at = words.iter().position(|w| *w == **word).unwrap_or(words.len());
-        words.insert(at, "play".into());
-        return command()
-            .try_get_matches_from(&words)
-            .unwrap_or_else(|e| exit_for_clap(&e, &words));
+    let parsed = program.try_get_matches_from_mut(&words);
+    let found = parsed.unwrap_or_else(|error| exit_for_clap(&error, &words));
+    let unknown = guess::unknown_scenario(&program, &found);
+    if let Some(error) = unknown.and_then(|name| usage_error::for_scenario(&name, &words)) {
+        reject(error);
     }
-    exit_for_clap(&error, &words)
+    found
 }
 
 /// Prints what clap stopped for (help, the version or an error) and exits.

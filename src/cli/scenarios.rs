@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use super::exit::finish;
 use super::output;
 use crate::base::{Error, Lang, error, text, tr};
-use crate::params::{did_you_mean, nearest};
+use crate::params::{did_you_mean, mistyped};
 use crate::scenario::library::{self, FOLDERS};
 use crate::scenario::{self, Named, Source};
 use crate::support::files::{create_if_absent, path_error, shell_quote};
@@ -82,8 +82,8 @@ fn answer(args: &ScenariosArgs) -> Result<(), Error> {
 
 fn unknown_scenario_error(name: &str) -> Error {
     let folders = FOLDERS.iter().map(|(folder, _)| *folder);
-    let near = nearest(name, folders).map(String::from);
-    let help = match near.or_else(|| library::nearest(name)) {
+    let near = mistyped(name, folders).map(String::from);
+    let help = match near.or_else(|| library::mistyped(name)) {
         Some(near) => did_you_mean(&near),
         None => tr!("`slotscope scenarios -v` lists all", "`slotscope scenarios -v` 会列出全部"),
     };

@@ -49,6 +49,33 @@ pub(super) fn normalize_arguments(program: &Command, mut words: Vec<OsString>) -
     words
 }
 
+/// Replaces a short name in the place of the subcommand: `learn`, `bench` or a lesson's number.
+pub(super) fn expand_alias(program: &Command, words: &mut Vec<OsString>) {
+    let Some(at) = first_operand(&[program], words, 1) else { return };
+    let word = normalize_word(&words[at].to_string_lossy());
+    let commands = [program, program.find_subcommand("play").unwrap_or(program)];
+    let meant = match word.as_str() {
+        "bench" => vec!["slot", "--bench"],
+        "learn" if first_operand(&commands, words, at + 1).is_none() => vec!["play", "1"],
+        "learn" => vec!["play"],
+        number if number.bytes().all(|byte| byte.is_ascii_digit()) => vec!["play", number],
+        _ => return,
+    };
+    words.splice(at..=at, meant.into_iter().map(OsString::from));
+}
+
+/// Finds the first word from position `at` on that is neither an option nor the value of one.
+fn first_operand(commands: &[&Command], words: &[OsString], mut at: usize) -> Option<usize> {
+    loop {
+        let word = normalize_word(&words.get(at)?.to_string_lossy());
+        if !word.starts_with('-') || word == "-" {
+            return Some(at);
+        }
+        let option = find_option(commands, &word);
+        at += if option.is_some_and(|it| it.get_action().takes_values()) { 2 } else { 1 };
+    }
+}
+
 /// Returns the language that the last `--lang` names.
 pub(super) fn find_lang_option(words: &[OsString]) -> Option<Lang> {
     let mut lang = None;

@@ -43,16 +43,8 @@ pub(super) fn for_scenario(name: &str, words: &[OsString]) -> Option<Error> {
 
 fn correction(words: &[OsString], rejected: &str) -> Option<String> {
     let typed = words.iter().skip(1).map(|word| Some(word.to_str()?.to_string()));
-    let found = guess::correct(&typed.collect::<Option<Vec<_>>>()?, rejected)?;
-    let [line, left_out] = [found.line, found.left_out].map(|words| for_shell(&words));
-    Some(if left_out.is_empty() {
-        tr!("try this:\n  slotscope {line}", "可以试试：\n  slotscope {line}")
-    } else {
-        tr!(
-            "this comes closest, without `{left_out}`:\n  slotscope {line}",
-            "去掉 `{left_out}` 后，最接近的命令是：\n  slotscope {line}"
-        )
-    })
+    let line = for_shell(&guess::correct(&typed.collect::<Option<Vec<_>>>()?, rejected)?);
+    Some(tr!("try this:\n  slotscope {line}", "可以试试：\n  slotscope {line}"))
 }
 
 /// A shell needs no quotes around a setting.

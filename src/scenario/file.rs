@@ -67,7 +67,7 @@ fn unknown_name_help(name: &str) -> String {
     if name.bytes().all(|b| b.is_ascii_digit()) {
         return tr!("the lessons are numbered 1 to {}", "课程的编号是 1 到 {}", library::count());
     }
-    match nearest_file(Path::new(name)).or_else(|| library::nearest(name)) {
+    match nearest_file(Path::new(name)).or_else(|| library::mistyped(name)) {
         Some(near) => did_you_mean(&near),
         None if name.contains('.') => tr!(
             "`slotscope new FILE` writes a scenario, and `slotscope scenarios` lists the built-in ones",

@@ -168,13 +168,13 @@ pub(crate) const FOLDERS: [(&str, Localized); 12] = [
     ("hunt", localized("Starting points for `hunt`", "`hunt` 的起点")),
     (
         "aimed",
-        localized("What a sound server does, for comparisons", "正常服务器应有的行为，用于比较"),
+        localized(
+            "One correct behaviour each, to test a build with",
+            "各检查一种正确行为，用于测试某个构建",
+        ),
     ),
     ("verify", localized("Short runs to repeat on real servers", "可在真实服务器上重复的简短运行")),
-    (
-        "oracle",
-        localized("The deployments of recordings of real servers", "真实服务器的记录所用的部署"),
-    ),
+    ("oracle", localized("Runs that were recorded on real servers", "在真实服务器上录制过的运行")),
 ];
 
 /// Returns the paths of the built-in scenarios in menus, for [`super::load`].
@@ -234,19 +234,10 @@ fn stem(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml")
 }
 
-/// Returns the built-in scenario whose name has the parts of `name`, or else is spelt like it.
-pub(crate) fn nearest(name: &str) -> Option<String> {
+/// Returns the name of the built-in scenario of which `name` is a typo.
+pub(crate) fn mistyped(name: &str) -> Option<String> {
     let names = short_names(all_paths());
-    let name = stem(name).to_lowercase();
-    let parts = Vec::from_iter(name.split(['-', '_', ' ']).filter(|part| part.len() > 2));
-    let shared = |known: &str| parts.iter().filter(|part| known.contains(**part)).count();
-    // Among equals, the first one is the most basic, unless it is a lesson.
-    let is_lesson = |known: &str| known.starts_with(|c: char| c.is_ascii_digit());
-    let best = names.iter().rev().max_by_key(|known| (shared(known), !is_lesson(known)));
-    let best = best.filter(|best| shared(best) > 0 && 2 * shared(best) >= parts.len());
-    let has_all_parts = best.filter(|best| shared(best) == parts.len());
-    let by_spelling = crate::params::nearest(&name, names.iter().map(String::as_str));
-    has_all_parts.map(String::as_str).or(by_spelling).or(best.map(String::as_str)).map(String::from)
+    crate::params::mistyped(stem(name), names.iter().map(String::as_str)).map(String::from)
 }
 
 /// Returns the aliases, and the names of these scenarios without their folders.

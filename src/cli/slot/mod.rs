@@ -243,6 +243,11 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
         )
         .with_help(help));
     }
+    let as_count = |path: &Path| path.to_str()?.parse::<u32>().ok().filter(|_| !path.exists());
+    if let Some(count) = args.nodes.as_deref().and_then(as_count) {
+        let help = text!("did you mean `--masters {count}`?", "是不是想写 `--masters {count}`？");
+        return Err(error!("--nodes takes a file", "--nodes 的值应为文件").with_help(help));
+    }
     let inputs = args.keys.iter().chain(&args.nodes).chain(&args.groups);
     if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
         return Err(error!(

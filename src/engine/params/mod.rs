@@ -45,7 +45,7 @@ pub(crate) use later::RDB_VERSION_CHECK;
 pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
 pub use nearest::nearest;
-pub use nearest::{choices, did_you_mean, suggestion, unknown};
+pub use nearest::{choices, did_you_mean, mistyped, suggestion, unknown};
 pub use reference::reference_markdown;
 pub use releases::{is_of_versions, strange_to};
 pub use rewrite::rewrite;

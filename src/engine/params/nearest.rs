@@ -26,6 +26,20 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
         .map(|(_, name)| name)
 }
 
+/// Like [`nearest`], for a word that may as well mean something else. It only finds a slip of the
+/// finger, which keeps the first letter and the numbers.
+pub fn mistyped<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let word = word.to_ascii_lowercase().replace('_', "-");
+    let name = nearest(&word, candidates)?;
+    let lowercase = name.to_ascii_lowercase();
+    let first_letter = |text: &str| text.chars().find(|c| *c != '-');
+    let digits = |text: &str| String::from_iter(text.chars().filter(char::is_ascii_digit));
+    let is_slip = osa_distance(&word, &lowercase) <= 1 + word.len() / 12
+        && first_letter(&word) == first_letter(&lowercase)
+        && digits(&word) == digits(&lowercase);
+    is_slip.then_some(name)
+}
+
 /// Returns the help that suggests a name.
 pub fn did_you_mean(name: &str) -> String {
     tr!("did you mean `{name}`?", "是不是想写 `{name}`？")

@@ -39,7 +39,7 @@ pub fn source(request: &Value) -> Result<Source, String> {
 
 fn unknown_scenario(name: &str, request: &Value) -> String {
     let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
-    match scenario::library::nearest(name) {
+    match scenario::library::mistyped(name) {
         Some(near) => tr!(
             lang,
             "No scenario is named `{name}`. Did you mean `{near}`?",
