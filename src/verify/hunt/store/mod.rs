@@ -229,15 +229,17 @@ pub(super) fn equivalent_scenario(dir: &Path, source: &Source) -> Option<String>
 }
 
 /// Returns the folder's scenario, if it is `hunt/sentinel` from a release in which that had no
-/// writer, and `source` differs from it in nothing else.
+/// writer, and `source` differs from it in nothing else but the title.
 pub(super) fn scenario_without_writer(dir: &Path, source: &Source) -> Option<String> {
     let saved = saved_scenario(dir)?;
     let built_in = scenario::source(Path::new("@/hunt/sentinel.toml")).ok()?;
     let built_in: toml::Table = built_in.text.parse().ok()?;
     let mut now: toml::Table = source.text.parse().ok()?;
     let is_built_in = ["title", "client"].iter().all(|&key| now.get(key) == built_in.get(key));
+    let then: toml::Table = saved.parse().ok()?;
     now.remove("client");
-    (is_built_in && saved.parse() == Ok(now)).then_some(saved)
+    now.insert("title".into(), then.get("title")?.clone());
+    (is_built_in && then == now).then_some(saved)
 }
 
 fn saved_scenario(dir: &Path) -> Option<String> {
