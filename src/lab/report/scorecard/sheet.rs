@@ -49,7 +49,7 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option
     if study.is_comparison() {
         labels.push(String::new());
     }
-    let numbers = vec![tr!("trials", "试验"), tr!("typical", "典型"), tr!("worst", "最差")];
+    let numbers = vec![tr!("occurs", "出现"), tr!("typical", "典型"), tr!("worst", "最差")];
     let mut sheet = Sheet::new(labels, numbers);
     let lines = if study.is_comparison() {
         let (lines, omitted) = comparison_lines(study, conclusion, most.unwrap_or(usize::MAX));
