@@ -82,8 +82,8 @@ impl Scenario {
                 "{name} 无法在真实服务器上运行：{obstacles}"
             )
             .with_help(text!(
-                "without --server, the model runs it",
-                "去掉 --server，就由模型来运行"
+                "without --server, the simulator runs it",
+                "去掉 --server，就由模拟器来运行"
             )));
         }
         let start_note = self.start_from_files();
@@ -158,8 +158,8 @@ pub(crate) fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String
         && MEASURES_WORK.contains(&oracle.scenario.as_str())
     {
         found.push(tr!(
-            "the recording measures work and packets, which only the model counts",
-            "这份录制测量的是处理耗时和数据包，只有模型才统计它们"
+            "the recording measures work and packets, which only the simulator counts",
+            "这份录制测量的是处理耗时和数据包，只有模拟器才统计它们"
         ));
     }
     BTreeSet::from_iter(found).into_iter().collect()
@@ -200,7 +200,7 @@ fn of_declared_data(plan: &Plan) -> Option<String> {
 fn of_node(node: &NodeSpec) -> Option<String> {
     let mut masters = node.sentinel.iter().flat_map(|conf| &conf.masters);
     if let Some((rule, _)) = node.rules.overrides().first() {
-        Some(tr!("only the model has the rule `{rule}`", "只有模型才有规则 `{rule}`"))
+        Some(tr!("only the simulator has the rule `{rule}`", "只有模拟器才有规则 `{rule}`"))
     } else if !matches!(node.address().ip(), Some(IpAddr::V4(_))) {
         Some(tr!("they need IPv4 addresses", "它们需要 IPv4 地址"))
     } else if masters.any(|m| m.notification_script.is_some() || m.client_reconfig_script.is_some())

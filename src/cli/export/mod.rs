@@ -139,8 +139,8 @@ fn check_outputs(args: &ExportArgs, loaded: &Loaded) -> Result<(), Error> {
 
 fn missing_engine_error() -> Error {
     error!(
-        "this program was built without the engine of the page",
-        "这个程序在构建时没有包含网页引擎"
+        "this program was built without the WebAssembly of the page",
+        "这个程序在构建时没有包含网页所需的 WebAssembly"
     )
     .with_help(text!(
         "`slotscope play --browser` shows the page on this computer. For a site, run \

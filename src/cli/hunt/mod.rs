@@ -158,9 +158,9 @@ pub struct HuntArgs {
         value_delimiter = ',',
         conflicts_with_all = ["versions", "version", "paths", "save", "fail_on_regression"],
         help = tr!(
-            "Change each of these rules of the model in turn, and report which changes a \
+            "Change each of these simulated rules in turn, and report which changes a \
              comparison notices. --for applies to each [default: all rules]",
-            "依次改动模型的这些规则，报告比较能发现哪些改动。--for 对每条规则分别计时 [默认：全部规则]"
+            "依次改动模拟器的这些规则，报告比较能发现哪些改动。--for 对每条规则分别计时 [默认：全部规则]"
         )
     )]
     plant: Option<Vec<String>>,

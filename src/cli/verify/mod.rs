@@ -121,9 +121,9 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "RECORDING")]
     #[arg(conflicts_with_all = ["trials", "jobs", "out", "ports", "version"])]
     #[arg(help = tr!(
-        "Compare the model, or the --server in virtual time, with this recording. The scenario \
-         needs an `[oracle]` table",
-        "把模型（或在虚拟时间中运行的 --server）与这份录制结果比较。场景中需要有 `[oracle]` 表"
+        "Compare the simulator, or the --server in virtual time, with this recording. The \
+         scenario needs an `[oracle]` table",
+        "把模拟器（或在虚拟时间中运行的 --server）与这份录制结果比较。场景中需要有 `[oracle]` 表"
     ))]
     compare: Option<PathBuf>,
     #[arg(long, value_name = "FILE", requires = "compare")]

@@ -69,12 +69,12 @@ pub struct WhatIfArgs {
          read from REDISCLI_AUTH. Or a file with the output of \
          CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the replies to SENTINEL \
          MASTERS, REPLICAS and SENTINELS for one master; `-` reads standard input. Or a \
-         scenario, for its nodes, places, version and timeout",
+         scenario, for its nodes, hosts, zones, version and timeout",
         "某个节点或哨兵的地址，写成 `redis://HOST:PORT`，将用只读命令询问所有进程。\
          没有被任何进程列出的进程，可以再追加地址。密码取自 \
          REDISCLI_AUTH。也可以是文件，内容为 CLUSTER NODES 或 `redis-cli --cluster check` 的输出、\
          nodes.conf，或针对一个主节点的 SENTINEL MASTERS、REPLICAS 和 SENTINELS 回复；\
-         `-` 表示标准输入。还可以是场景，将使用其中的节点、位置、版本和超时时间"
+         `-` 表示标准输入。还可以是场景，将使用其中的节点、主机、可用区、版本和超时时间"
     ))]
     nodes: Vec<PathBuf>,
     #[arg(long, help = tr!(

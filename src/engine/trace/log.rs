@@ -4,7 +4,7 @@
 //! role. Messages that differ from those in 7.0.15 are in `wording`.
 //!
 //! redis: serverLogRaw @7.0.15
-//! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines
+//! deviates: memory figures and the amount of data that a child wrote are not simulated, so lines
 //! that only report those are missing; the time zone is UTC.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};

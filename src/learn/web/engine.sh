@@ -12,7 +12,7 @@ export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFL
 cargo rustc --locked -p slotscope --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
 {
     printf 'window.SLOTSCOPE_ENGINE="'
-    gzip -9 -n -c "$built/slotscope.wasm" | base64 -w 0
+    gzip -9 -n -c "$built/slotscope.wasm" | base64 | tr -d '\n'
     printf '";\n'
 } >"$new"
 # Any change in the page's folder makes cargo build the program again.

@@ -61,7 +61,7 @@ table! {
     shortcuts: Option<bool> = "true or false", "true",
         "With `false`, every cron runs and loops over all nodes as in Redis, and the simulator checks its caches. The run is the same, but slower.";
     begin_like_real: Option<bool> = "true or false", "false",
-        "With `true`, the steps begin as late after the servers' start as they do on real servers, which changes the odds of races. `verify` runs the model like that.";
+        "With `true`, the steps begin as late after the servers' start as they do on real servers, which changes the odds of races. `verify` runs the simulator like that.";
     end: Option<Spanned<Time>> = TIME, "10s after the last step",
         "The length of the run, counted from the moment the cluster is formed. Without it, \
          `run`, `explain` and `lab` go on until the deployment has recovered.";

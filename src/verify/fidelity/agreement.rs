@@ -265,8 +265,8 @@ impl Agreement {
         report.answer(
             if differences.is_empty() { Tone::Good } else { Tone::Warning },
             tr!(
-                "The model agrees with real servers in {agree} of {compared}.",
-                "{compared}中，模型有 {agree} 次与真实服务器一致。"
+                "The simulator agrees with real servers in {agree} of {compared}.",
+                "{compared}中，模拟器有 {agree} 次与真实服务器一致。"
             ),
         );
         report.blank();

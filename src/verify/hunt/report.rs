@@ -90,7 +90,7 @@ impl RuleSearch {
                     .into()
             }
             RuleSearch::NotInModel => {
-                "The model does not show this defect, so it cannot name a rule.".into()
+                "The simulator does not show this defect, so it cannot name a rule.".into()
             }
             RuleSearch::NoRule => "No single rule of another version prevents the defect.".into(),
             RuleSearch::Rules { changes, fresh_seeds } => {
@@ -211,10 +211,10 @@ fn evidence(replays: &[RealReplay], shown: &[Reproduction], runs: u64) -> String
         let _ = writeln!(out, "{}", replay.markdown());
     }
     if replays.is_empty() {
-        out += "**Not confirmed on a real server.** So far, this is only a finding of Slotscope's \
-                model. `--verify PATH` repeats it on a real program.\n\n";
+        out += "**Not confirmed on a real server.** So far, this is only a finding of the \
+                simulator. `--verify PATH` repeats it on a real program.\n\n";
     }
-    let _ = write!(out, "In the model, {} of {runs} seeds show it", shown.len());
+    let _ = write!(out, "In the simulator, {} of {runs} seeds show it", shown.len());
     match shown.iter().map(|run| run.lost_writes).max().unwrap_or(0) {
         0 => out + ".\n",
         most => format!("{out}, and the worst one loses {most} of its writes.\n"),

@@ -198,7 +198,7 @@ impl Bus {
 /// Returns the sender's address as the packet announces it, or else as the peer of the connection.
 ///
 /// redis: nodeIp2String @7.0.15
-/// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the
+/// deviates: Redis gets the peer address from the socket; Slotscope looks up the host that owns the
 /// node id.
 fn announced_endpoint(names: &Registry, packet: &Packet) -> Endpoint {
     let peer = names.owner(packet.sender).map_or(Address::LOCALHOST, |host| names.host_ip(host));

@@ -22,7 +22,7 @@ const WORDS = {
   speed: ["Speed", "速度"],
   automatic: ["auto", "自动"],
   slow: ["{0}× slower", "放慢 {0} 倍"],
-  loading: ["Loading the engine…", "正在加载引擎……"],
+  loading: ["Loading the simulator…", "正在加载模拟器……"],
   forming: ["The nodes are starting…", "节点正在启动……"],
 
   // The stage. Most of these are for screen readers.
@@ -122,10 +122,10 @@ const WORDS = {
   // Errors.
   noEngine: ["This page contains only a recording of the run. To change the run, open it with slotscope play --browser.", "这个页面只保存了当时的运行过程。想修改它，请用 slotscope play --browser 打开。"],
   unformed: ["This cluster never finished forming.", "这个集群无法组建完成。"],
-  broke: ["The engine stopped because of a bug in Slotscope. Reload the page to continue.", "引擎停止了。这是 Slotscope 的缺陷。请重新加载页面。"],
+  broke: ["The simulator stopped because of a bug in Slotscope. Reload the page to continue.", "模拟器停止了。这是 Slotscope 的缺陷。请重新加载页面。"],
   ended: ["The program behind this page has ended. Start it again with slotscope play --browser.", "这个页面背后的程序已经结束。请用 slotscope play --browser 重新启动。"],
   unsaved: ["Your progress was not saved: {0}", "进度没有保存成功：{0}"],
-  oldBrowser: ["This browser is too old to run the engine. Use a current version of Chrome, Edge, Firefox or Safari.", "这个浏览器太旧，无法运行引擎。请使用新版 Chrome、Edge、Firefox 或 Safari。"],
+  oldBrowser: ["This browser is too old to run the simulator. Use a current version of Chrome, Edge, Firefox or Safari.", "这个浏览器太旧，无法运行模拟器。请使用新版 Chrome、Edge、Firefox 或 Safari。"],
   noEngineFile: ["engine.js is missing next to this page. Build it with src/learn/web/engine.sh, or run slotscope play --browser.", "页面旁边没有 engine.js。请用 src/learn/web/engine.sh 生成，或者运行 slotscope play --browser。"],
   brokenLink: ["This link is damaged, so its scenario cannot be read. It may be incomplete. Copy the whole link again.", "这个链接已损坏，无法读出其中的场景，可能没有复制完整。请重新复制整个链接。"],
   chooseFirst: ["Select a node first, with ↑ ↓ or a click.", "请先选择一个节点：按 ↑ ↓，或点击它。"],

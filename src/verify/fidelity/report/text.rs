@@ -94,7 +94,10 @@ pub(crate) fn difference(row: &Row) -> String {
             "{name}都约为 {real}，但分布不同"
         );
     }
-    tr!("{name} is {real}, in the model {simulated}", "{name}为 {real}，模型中为 {simulated}")
+    tr!(
+        "{name} is {real}, but {simulated} in the simulator",
+        "{name}为 {real}，模拟结果为 {simulated}"
+    )
 }
 
 fn trials_text(simulated: usize, real: usize) -> String {

@@ -39,7 +39,7 @@ pub const SUBS: &[Spec] = &[
 const MIN_EXAMINED: u64 = 5 << 20;
 
 /// redis: getMemoryDoctorReport @7.0.15
-/// deviates: never reports a problem, because the allocator is not modelled.
+/// deviates: never reports a problem, because the allocator is not simulated.
 pub fn doctor(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (_, data) = server.db.keys_and_bytes();
     Ok(Value::text(if data < MIN_EXAMINED {

@@ -65,7 +65,7 @@ pub const CLIENT: &[Spec] = &[
 ];
 
 /// redis: catClientInfoString @7.0.15
-/// deviates: buffers are not modelled, so their sizes are zero.
+/// deviates: buffers are not simulated, so their sizes are zero.
 fn client_info_line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String {
     let [sub, psub, _] = sentinel.pubsub.counts(conn);
     let flags = if sentinel.pubsub.is_subscribed(conn) { "P" } else { "N" };

@@ -123,7 +123,7 @@ impl CommandLine {
     /// getClusterHostFromCmdArgs @7.0.15
     ///
     /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts
-    /// for them. Passwords, TLS, hostnames and `import` are not modelled. Every version accepts
+    /// for them. Passwords, TLS, hostnames and `import` are not simulated. Every version accepts
     /// valkey-cli's spellings of options.
     pub fn parse(words: &[String]) -> Result<CommandLine, Error> {
         if !has_subcommand(words) {
