@@ -10,7 +10,7 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 
-use super::unused;
+use super::{typed::find_command, unused};
 use crate::params::mistyped;
 use crate::redis::rules::Version;
 use crate::rerun::drills::StandardFault;
@@ -23,7 +23,7 @@ const MEANINGS: &[(&str, &str)] = &[
     ("list ls examples presets list-scenarios", "scenarios"),
     ("learn lesson tutorial teach tour course quiz", "play 1"),
     ("demo tui ui watch replay rewind step view show visualize", "play failover"),
-    ("interactive repl shell console debug run-step run-tui run-interactive run-watch", "play"),
+    ("interactive repl shell console debug", "play"),
     ("web gui dashboard", "play --browser"),
     ("simulate sim start test check validate inject fault break", "run"),
     ("sentinel", "run sentinel-failover"),
@@ -58,7 +58,7 @@ const MEANINGS: &[(&str, &str)] = &[
     ("--valkey", "--version valkey"),
     ("--sentinel", "sentinel-failover"),
     ("--cluster", "failover"),
-    ("--split-brain --data-loss", "20-lost-writes"),
+    ("--split-brain --data-loss", "--partition"),
     ("--crash --fail --kill-master", "--kill"),
     ("--output -o", "--format {}"),
     ("--csv", "--format csv"),
@@ -87,7 +87,7 @@ pub(super) fn correct(typed: &[String], rejected: &str) -> Option<Line> {
         return (line != typed).then_some(line);
     }
     let before = &typed[..position_of(typed, rejected)?];
-    if find_command(&program, before).is_some_and(|(_, it)| it.get_name() != "help") {
+    if find_command(&program, before).is_some() {
         return None;
     }
     let names = Vec::from_iter(listed_commands(&program).map(Command::get_name));
@@ -260,7 +260,7 @@ fn for_command(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     if StandardFault::find(word).is_some() {
         lines.push(replaced(line, at, 1, &["run", &format!("--{word}")]));
     }
-    let names = listed_commands(program).map(Command::get_name);
+    let names = listed_commands(program).map(Command::get_name).chain(["learn", "bench"]);
     lines.extend(mistyped(word, names).map(|name| replaced(line, at, 1, &[name])));
     lines.extend(library::mistyped(word).map(|name| replaced(line, at, 1, &["play", &name])));
     lines
@@ -269,7 +269,7 @@ fn for_command(program: &Command, line: &[String], at: usize) -> Vec<Line> {
 fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     let TypedOption { name, value, length } = TypedOption::at(line, at);
     let key = name.trim_start_matches('-');
-    let Some((command_at, command)) = find_command(program, line).filter(|(it, _)| *it < at) else {
+    let Some((_, command)) = find_command(program, line).filter(|(it, _)| *it < at) else {
         // Without a command, the option may be meant as one, or belong to one.
         let mut lines = for_command(program, &replaced(line, at, 1, &[key]), at);
         lines.retain(|_| !meanings(key).is_empty() && !line[at].contains('='));
@@ -279,11 +279,7 @@ fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     if key == "list" && scenario_argument(command).is_some() {
         return vec![listing(line)];
     }
-    let mut lines = Vec::new();
-    for meaning in meanings(&format!("{}-{key}", command.get_name())) {
-        lines.push(replaced(&replaced(line, at, 1, &[]), command_at, 1, &meaning));
-    }
-    lines.extend(by_meaning(line, at));
+    let mut lines = by_meaning(line, at);
     if StandardFault::find(key).is_some() {
         lines.push(replaced(line, at, length, &["--set", &format!("fault={key}")]));
     }
@@ -428,16 +424,6 @@ fn replaced(line: &[String], at: usize, length: usize, words: &[&str]) -> Line {
     let mut line = line.to_vec();
     line.splice(at..at + length, words.iter().map(ToString::to_string));
     line
-}
-
-/// Returns the innermost subcommand of a line, and its position.
-fn find_command<'a>(program: &'a Command, line: &[String]) -> Option<(usize, &'a Command)> {
-    let mut found: Option<(usize, &Command)> = None;
-    for (at, word) in line.iter().enumerate() {
-        let outer = found.map_or(program, |(_, command)| command);
-        found = outer.find_subcommand(word).map(|inner| (at, inner)).or(found);
-    }
-    found
 }
 
 fn listed_commands(program: &Command) -> impl Iterator<Item = &Command> {

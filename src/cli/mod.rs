@@ -260,7 +260,7 @@ fn parse_arguments() -> ArgMatches {
 fn exit_for_clap(message: &clap::Error, words: &[OsString]) -> ! {
     let mut program = command();
     program.build();
-    let named = typed::find_subcommand(&program, words);
+    let named = typed::find_command(&program, words).map_or(&program, |(_, it)| it);
     let printed = match message.kind() {
         ErrorKind::DisplayVersion => output::print(|out| write!(out, "{}", message.render())),
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {

@@ -1,13 +1,13 @@
 //! Reads the command line as people type it, with full-width characters and pasted spaces.
 
 use std::any::TypeId;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, Command};
 
 use crate::base::{Lang, tr};
-use crate::scenario::is_verbatim;
+use crate::scenario::{is_verbatim, library};
 use crate::support::files::lookalike::{self, plain};
 
 /// Options whose values are passwords, key presses, or commands that may contain Redis keys.
@@ -56,12 +56,23 @@ pub(super) fn expand_alias(program: &Command, words: &mut Vec<OsString>) {
     let commands = [program, program.find_subcommand("play").unwrap_or(program)];
     let meant = match word.as_str() {
         "bench" => vec!["slot", "--bench"],
-        "learn" if first_operand(&commands, words, at + 1).is_none() => vec!["play", "1"],
-        "learn" => vec!["play"],
+        "learn" => match first_operand(&commands, words, at + 1) {
+            None => vec!["play", "1"],
+            Some(name) => {
+                words[name] = lesson_named(&words[name]).unwrap_or(words[name].clone());
+                vec!["play"]
+            }
+        },
         number if number.bytes().all(|byte| byte.is_ascii_digit()) => vec!["play", number],
         _ => return,
     };
     words.splice(at..=at, meant.into_iter().map(OsString::from));
+}
+
+/// Returns `13-sentinel` for `sentinel`.
+fn lesson_named(name: &OsStr) -> Option<OsString> {
+    let has_name = |lesson: &String| lesson.split_once('-').is_some_and(|(_, rest)| rest == name);
+    library::names_in("lessons").into_iter().find(has_name).map(OsString::from)
 }
 
 /// Finds the first word from position `at` on that is neither an option nor the value of one.
@@ -87,13 +98,17 @@ pub(super) fn find_lang_option(words: &[OsString]) -> Option<Lang> {
     lang
 }
 
-/// Returns the innermost subcommand that the arguments name, or the program itself.
-pub(super) fn find_subcommand<'a>(program: &'a Command, words: &[OsString]) -> &'a Command {
-    let mut command = program;
-    for word in words.iter().skip(1).filter(|word| *word != "help") {
-        command = command.find_subcommand(word).unwrap_or(command);
+/// Returns the innermost subcommand that the arguments name, and its position.
+pub(super) fn find_command<'a>(
+    program: &'a Command,
+    words: &[impl AsRef<OsStr>],
+) -> Option<(usize, &'a Command)> {
+    let mut found: Option<(usize, &Command)> = None;
+    for (at, word) in words.iter().enumerate().filter(|(_, word)| word.as_ref() != "help") {
+        let outer = found.map_or(program, |(_, command)| command);
+        found = outer.find_subcommand(word).map(|inner| (at, inner)).or(found);
     }
-    command
+    found
 }
 
 fn find_option<'a>(commands: &[&'a Command], word: &str) -> Option<&'a Arg> {

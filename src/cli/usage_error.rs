@@ -29,7 +29,7 @@ pub(super) fn describe(error: &clap::Error, program: &Command, words: &[OsString
     } else if !valid.is_empty() {
         tr!("the values are {}", "可选值为 {}", listed(&valid))
     } else {
-        let command = full_name(typed::find_subcommand(program, words));
+        let command = full_name(typed::find_command(program, words).map_or(program, |(_, it)| it));
         tr!("see `{command} --help`, which has examples", "请查看 `{command} --help`，其中有示例")
     };
     error_message(error).with_help(help)
