@@ -17,7 +17,7 @@ build_release() {
     cargo build --locked --release
 }
 
-# Builds the WebAssembly engine of exported pages. Later builds of the program include it.
+# Makes the WebAssembly build for exported pages. Later builds of the program include it.
 build_engine() {
     standard_library wasm32-unknown-unknown
     src/learn/web/engine.sh
@@ -48,6 +48,12 @@ step_wasm() {
 
 step_lint() {
     .ci/lint
+}
+
+step_workflows() {
+    from_debian shellcheck shellcheck
+    install_actionlint
+    actionlint .github/workflows/*.yml
 }
 
 step_rustdoc() {
@@ -267,9 +273,12 @@ step_page() {
     install_node
     build_engine
     build_release
-    [ -e "$scratch/book" ] || step_book
     tests/learn/page/run "$slotscope"
-    tests/learn/page/run --wasm "$slotscope" "$scratch/book"
+    tests/learn/page/run --wasm "$slotscope"
+}
+
+step_site() {
+    .ci/site "$scratch/site" /slotscope/
 }
 
 # The tables on the page about versions match the output of the program.
@@ -367,38 +376,16 @@ step_clients() {
 
 # ---- packages ------------------------------------------------------------------------------------
 
-try_archive() {
-    mkdir "$scratch/archive"
-    tar -xzf "$scratch"/files/slotscope-*.tar.gz -C "$scratch/archive" --strip-components=1
-    .ci/first-steps "$scratch/archive/bin/slotscope"
-}
-
-try_wheel() { # installs without a package index
-    python3 -m venv "$scratch/wheel"
-    "$scratch/wheel/bin/pip" install --no-index "$scratch"/files/slotscope-*.whl
-    .ci/first-steps "$scratch/wheel/bin/slotscope"
-}
-
-try_debian_package() {
-    apt install -q -y "$scratch"/files/slotscope_*.deb
-    .ci/first-steps /usr/bin/slotscope
-    bash -c 'source /usr/share/bash-completion/completions/slotscope
-        COMP_WORDS=(slotscope run chapter-cl) COMP_CWORD=2
-        _slotscope slotscope chapter-cl run
-        [ "${COMPREPLY[*]}" = chapter-cluster ]'
-    apt-get purge -q -y slotscope
-}
-
 step_packages() {
     from_debian tmux tmux
     from_debian dpkg-shlibdeps dpkg-dev
     install_node
     install_python
+    build_engine
     .ci/release "$scratch/files" release
     tests/packages/examples/run "$scratch/files"
-    try_archive
-    try_wheel
-    try_debian_package
+    .ci/try-packages "$scratch/files" "$scratch/digests"
+    .ci/same-digests "$scratch/digests"
 }
 
 # try_install FOLDER COMMANDS: runs commands that install the program with cargo, and then a failover.
@@ -412,8 +399,8 @@ try_install() (
     grep -q 'n4 replaced n1' report.txt
 )
 
-from_the_book() { # from_the_book TEXT: prints the block of install.md that has this text
-    awk -v RS='```' -v text="$1" 'sub(/^sh\n/, "") && index($0, text)' book/src/install.md | grep .
+from_the_book() { # from_the_book TEXT: prints the block of publishing.md that has this text
+    awk -v RS='```' -v text="$1" 'sub(/^sh\n/, "") && index($0, text)' book/src/internals/publishing.md | grep .
 }
 
 step_install() {

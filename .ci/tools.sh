@@ -2,6 +2,7 @@
 # Installs what the steps of .ci/run need. Each function returns at once if its tool is there.
 
 MDBOOK=0.5.2 # used to build the book
+ACTIONLINT=1.7.12
 REDIS=7.0.15 # the version that the simulator models
 # The other programs that run in virtual time.
 REDIS_8=8.8.0
@@ -9,7 +10,7 @@ VALKEY=9.1.0
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
-PATH=$tools/mdbook/bin:${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
+PATH=$tools/mdbook/bin:$tools/actionlint/bin:${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
 
 from_debian() { # from_debian PROGRAM PACKAGE...: installs the packages if the program is missing
     ! command -v "$1" >/dev/null || return 0
@@ -99,6 +100,13 @@ install_mdbook() {
         # A debug build, which compiles faster and is fast enough for this book.
         cargo install --quiet --locked --debug --force --root "$tools/mdbook" \
             --no-default-features --features search --version "$MDBOOK" mdbook
+    fi
+}
+
+install_actionlint() {
+    if ! command -v actionlint >/dev/null && ! from_conda_forge actionlint "$ACTIONLINT"; then
+        echo "cannot install actionlint: install it, or micromamba" >&2
+        return 1
     fi
 }
 

@@ -6,7 +6,7 @@ import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } f
 import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
 
-const [engine, program, scratch, book] = process.argv.slice(4);
+const [engine, program, scratch] = process.argv.slice(4);
 const isServed = engine === "served";
 const PROJECTOR = { width: 1920, height: 1080 };
 const state = `${scratch}/state`;
@@ -809,18 +809,6 @@ step("the animation in the README plays a failover", async () => {
   assert.match(await wordsAt(40), /n4 took over from n1/);
   await page.close();
 });
-
-if (book) {
-  step("a lesson's page in the book holds it", async () => {
-    const page = await browser.newPage();
-    await page.goto(`file://${book}/lessons/en/18-automatic-failover.html`);
-    await page.locator("iframe.run").scrollIntoViewIfNeeded();
-    const frame = page.frameLocator("iframe.run");
-    await frame.getByRole("button", { name: "start", exact: true }).click();
-    await frame.getByRole("button", { name: "continue", exact: true }).waitFor();
-    await page.close();
-  });
-}
 
 for (const [what, does] of steps) {
   if (!only.test(what)) continue;

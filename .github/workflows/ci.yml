@@ -1,0 +1,30 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    container:
+      # Debian 12 has the version of Redis that the tests expect.
+      image: rust:1.95-bookworm
+      # Without it, servers that have ended would stay in the list of processes.
+      options: --init
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # The checkout belongs to another user than the container's.
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
