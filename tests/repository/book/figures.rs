@@ -6,6 +6,7 @@ use crate::learn::lessons::lessons;
 use crate::support::files::read;
 
 const README: &str = "README.md";
+const SLOTS: &str = "book/src/slots.md";
 const RESULTS: &str = "book/src/internals/recordings.md";
 
 /// Returns the rows of the table whose header begins with this cell, without the header.
@@ -53,19 +54,22 @@ fn packages_and_the_page_on_upgrading_have_the_number_of_this_release() {
 
 #[test]
 fn the_readme_has_the_speed_of_slot_hashing() {
-    const MIXED: usize = 8;
-    let rows = table("book/src/slots.md", "function");
-    let [ours, in_batches, others @ ..] = rows.as_slice() else { panic!("too few rows") };
-    assert_eq!(ours[0], "`key_slot`");
-    let fastest = others.iter().min_by(|a, b| number(&a[MIXED]).total_cmp(&number(&b[MIXED])));
-    let fastest = fastest.expect("other crates");
-    let (name, _version) = fastest[0].split_once(' ').expect("a crate and its version");
-    let speedup = |row: &[String]| number(&fastest[MIXED]) / number(&row[MIXED]);
+    let guide = read(SLOTS);
+    let report = guide.split("```text\n").nth(1).and_then(|rest| rest.split("```").next());
+    let report = report.expect("the benchmark's report");
+    assert!(read(README).contains(report), "the README should quote:\n{report}");
 
-    assert_says(README, "twice as fast as the fastest other crate");
-    assert_says(README, &format!("{name}, on mixed keys, and three times in batches"));
-    assert!((1.8..2.2).contains(&speedup(ours)));
-    assert!((2.8..3.5).contains(&speedup(in_batches)));
+    let answer = report.lines().next().expect("an answer").replace('\'', "&apos;");
+    assert_says("book/src/images/slot-speed.svg", &answer);
+}
+
+#[test]
+fn slot_hashing_is_faster_than_other_crates_as_the_readme_says() {
+    const MIXED: usize = 8;
+    let rows = table(SLOTS, "function");
+    let [ours, _in_batches, others @ ..] = rows.as_slice() else { panic!("too few rows") };
+    assert_eq!(ours[0], "`key_slot`");
+    assert!(others.iter().all(|other| number(&ours[MIXED]) < number(&other[MIXED])));
 }
 
 #[test]
