@@ -66,7 +66,8 @@ pub(super) fn expand_alias(program: &Command, words: &mut Vec<OsString>) {
         number if number.bytes().all(|byte| byte.is_ascii_digit()) => vec!["play", number],
         _ => return,
     };
-    words.splice(at..=at, meant.into_iter().map(OsString::from));
+    let length = if words[at - 1] == "help" { 1 } else { meant.len() };
+    words.splice(at..=at, meant[..length].iter().map(OsString::from));
 }
 
 /// Returns `13-sentinel` for `sentinel`.
@@ -75,11 +76,11 @@ fn lesson_named(name: &OsStr) -> Option<OsString> {
     library::names_in("lessons").into_iter().find(has_name).map(OsString::from)
 }
 
-/// Finds the first word from position `at` on that is neither an option nor the value of one.
+/// Finds the first word from position `at` on that is not `help`, an option or its value.
 fn first_operand(commands: &[&Command], words: &[OsString], mut at: usize) -> Option<usize> {
     loop {
         let word = normalize_word(&words.get(at)?.to_string_lossy());
-        if !word.starts_with('-') || word == "-" {
+        if word == "-" || !(word.starts_with('-') || word == "help") {
             return Some(at);
         }
         let option = find_option(commands, &word);
