@@ -3,7 +3,7 @@ name: Release
 
 on:
   push:
-    tags: ["v[0-9]*"]
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
   workflow_dispatch:
 
 permissions: {}
@@ -98,7 +98,7 @@ jobs:
       contents: read
     steps:
       - if: matrix.container != ''
-        run: apt-get update -q && apt-get install -q -y git python3-venv tmux
+        run: apt-get update -q && apt-get install -q -y git npm python3-venv tmux
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
