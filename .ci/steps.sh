@@ -278,7 +278,7 @@ step_page() {
 }
 
 step_site() {
-    .ci/site "$scratch/site" /slotscope/
+    .ci/site "$scratch/site"
 }
 
 # The tables on the page about versions match the output of the program.

@@ -22,7 +22,6 @@ jobs:
     timeout-minutes: 90
     permissions:
       contents: read
-      pages: read
     steps:
       - uses: actions/checkout@v6
         with:
@@ -30,11 +29,7 @@ jobs:
       - name: The tag has the version of Cargo.toml
         if: github.ref_type == 'tag'
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - uses: actions/configure-pages@v6
-        id: pages
-      - run: .ci/site site "$BASE_PATH/"
-        env:
-          BASE_PATH: ${{ steps.pages.outputs.base_path }}
+      - run: .ci/site site
       - uses: actions/upload-pages-artifact@v4
         with:
           path: site

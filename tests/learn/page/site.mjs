@@ -7,7 +7,8 @@ import { extname, join } from "node:path";
 import { browser, drawn } from "./browser.mjs";
 import { walk } from "./lessons.mjs";
 
-const [folder, base] = process.argv.slice(4);
+const folder = process.argv[4];
+const BASE = "/slotscope/";
 const TYPES = {
   ".html": "text/html; charset=utf-8",
   ".css": "text/css",
@@ -18,8 +19,8 @@ const TYPES = {
 /** Returns the file that the host sends for an address, if it has one. */
 function fileAt(url) {
   const path = decodeURIComponent(url.pathname).replace(/\/$/, "/index.html");
-  if (!path.startsWith(base)) return undefined;
-  const file = join(folder, path.slice(base.length));
+  if (!path.startsWith(BASE)) return undefined;
+  const file = join(folder, path.slice(BASE.length));
   return statSync(file, { throwIfNoEntry: false })?.isFile() ? file : undefined;
 }
 
@@ -34,15 +35,14 @@ const server = createServer((request, response) => {
   response.writeHead(200, { "content-type": type }).end(readFileSync(file));
 });
 await once(server.listen(0, "127.0.0.1"), "listening");
-const home = `http://127.0.0.1:${server.address().port}${base}`;
+const home = `http://127.0.0.1:${server.address().port}${BASE}`;
 
 /** Runs in the browser. Returns the ids in a page, and the addresses that it refers to. */
 function parse([html, address]) {
   const page = new DOMParser().parseFromString(html, "text/html");
-  const from = new URL(page.querySelector("base")?.getAttribute("href") ?? "", address);
   const links = [];
   for (const element of page.querySelectorAll("[href], [src]")) {
-    links.push(new URL(element.getAttribute("href") ?? element.getAttribute("src"), from).href);
+    links.push(new URL(element.getAttribute("href") ?? element.getAttribute("src"), address).href);
   }
   return { links, ids: [...page.querySelectorAll("[id]")].map((element) => element.id) };
 }
