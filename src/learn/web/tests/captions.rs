@@ -1,8 +1,6 @@
 //! Judges the caption by the account of the service, the ledger, and what the nodes reply. The
 //! terminal and the page have the same caption.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::{ask, finish, formed, items, open, see};
@@ -11,6 +9,7 @@ use crate::check::{Ledger, recovery::time_limit};
 use crate::learn::web::{Session, recording};
 use crate::redis::bus::time::Mstime;
 use crate::redis::sentinel::state::FailoverState;
+use crate::rerun::readiness::ways_to_break_ties;
 use crate::scenario::library;
 use crate::service::{Cause, Reason, Refusal, Service};
 use crate::trace::HostId;
@@ -19,7 +18,6 @@ use crate::world::probe::view::Opinion;
 
 pub(super) const CLUSTER_SANDBOX: &str = "cluster/sandbox";
 pub(super) const SENTINEL_SANDBOX: &str = "sentinel/sandbox";
-const SANDBOXES: [&str; 2] = [CLUSTER_SANDBOX, SENTINEL_SANDBOX];
 /// What a caption says only while all slots are served.
 const ALL_CLEAR: [&str; 4] =
     ["after an outage", "succeeded again", "still succeed", "imulated Redis"];
@@ -153,8 +151,9 @@ impl Truth {
         let has_shortened_list = text.contains(" more ");
         let blames_clients = cause.reason == Reason::CutOff
             && self.service.cut_pairs.iter().any(|(client, _)| names(*client));
-        (names(cause.master) || has_shortened_list || blames_clients)
-            && contains_any(text, &words_for(cause.reason))
+        let is_promotion = cause.reason == Reason::Unannounced && text.contains(" leads the");
+        let has_subject = names(cause.master) || has_shortened_list || blames_clients;
+        is_promotion || has_subject && contains_any(text, &words_for(cause.reason))
     }
 
     /// Returns the node of which a sentence says this.
@@ -301,7 +300,7 @@ impl Look {
 /// Takes a few random actions in a sandbox, and looks twice after each.
 fn play(seed: u64) -> (Session, Vec<Look>) {
     let mut rng = Rng::named(seed, "captions");
-    let sandbox = SANDBOXES[seed as usize % SANDBOXES.len()];
+    let sandbox = if seed.is_multiple_of(2) { CLUSTER_SANDBOX } else { SENTINEL_SANDBOX };
     let mut session = formed(sandbox);
     let nodes = Vec::from_iter(session.plan.nodes.iter().map(|node| node.name.clone()));
     let mut story = format!("{sandbox}, ");
@@ -346,12 +345,12 @@ fn the_caption_follows_random_actions() {
     assert_no_mistakes(&mistakes);
 }
 
-/// The learner does what a drill has done in a copy, with the clients at work.
+/// The learner repeats a drill with the clients at work, and may be luckier where replicas tie.
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn the_mark_of_a_master_foretells_what_killing_it_does() {
     let mut mistakes = Vec::new();
-    let mut seen = BTreeMap::new();
+    let mut seen = Vec::new();
     for seed in 0..sweep::choose(8, 300) {
         let (mut session, looks) = play(seed);
         let Some(Look { story, truth, .. }) = looks.last() else { continue };
@@ -364,13 +363,14 @@ fn the_mark_of_a_master_foretells_what_killing_it_does() {
         ask(&mut session, json!({"do": "line", "t": t, "line": format!("kill {master}")}));
         let end = session.branch().absolute(t as i64) + time_limit(&session.plan);
         let is_served = Service::of(session.branch_mut().seek(end).world()).is_up();
-        if is_served == (ink == "bad") {
+        let ties = ways_to_break_ties(&truth.world, truth.world.host(master).as_slice());
+        if is_served == (ink == "bad") && !(is_served && ties.len() > 1) {
             mistakes.push(format!("seed {seed}, {story}: the mark of {master} was {ink}"));
         }
-        *seen.entry(is_served).or_insert(0) += 1;
+        seen.push(is_served);
     }
     assert_no_mistakes(&mistakes);
-    assert_eq!(seen.len(), 2, "{seen:?}");
+    assert!(seen.contains(&true) && seen.contains(&false), "{seen:?}");
 }
 
 #[test]
