@@ -178,7 +178,8 @@ fn is_server(command: &Command) -> bool {
 
 fn opens_player(command: &Command) -> bool {
     let is_player = |words: &Vec<String>| {
-        words.iter().any(|word| word == "play") || words.get(1).is_none_or(|w| w.starts_with('-'))
+        let has_no_command = words.get(1).is_none_or(|word| word.starts_with('-'));
+        has_no_command || words.iter().any(|word| word == "play" || word == "learn")
     };
     calls(&command.text, "slotscope").iter().any(is_player)
 }
