@@ -94,14 +94,14 @@ fn the_check_finds_what_does_not_fit_on_the_screen() {
         ("points = \"slots\"", "points = \"wall\""),
         ("CLUSTER KEYSLOT cart", "INFO"),
         ("The goal.", &long),
-        ("points = \"n1\"", "points = \"phase vote\""),
+        ("points = \"n1\"", "points = \"wall\""),
     ]);
     checked.has(&[
         "FAILED  screen 3, text 1 at 0 s: 80x24 en: missing or cut off: wall",
         "FAILED  screen 3, text 1 at 0 s: 120x36 zh: missing or cut off: wall",
         "FAILED  screen 4, text 2 at 1 s: 80x24 en: missing or cut off: reply",
         "FAILED  screen 1, the goal: 80x24 en: the card is too long",
-        "the key moment: 80x24 zh: missing or cut off: phase vote",
+        "the key moment: 80x24 zh: missing or cut off: wall",
     ]);
 }
 
