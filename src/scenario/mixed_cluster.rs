@@ -123,7 +123,7 @@ impl MixedCluster {
     }
 
     /// Says how to check a mix of which no failure is known.
-    pub fn doubt(&self) -> Option<String> {
+    fn doubt(&self) -> Option<String> {
         if self.0.is_empty() || !self.known_failures().is_empty() {
             return None;
         }

@@ -210,8 +210,9 @@ impl RunReport<'_> {
         let title = title(self.scenario, self.world.seed);
         let failure = checks::failure(self.checked);
         let verdict = join_verdict(self.world, &self.ending, &self.summary, &self.writes);
-        let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
-        let lines = height(&title) + failure.as_deref().map_or(0, height) + height(&verdict);
+        let caveat = unsimulated::caveat([&*self.scenario.plan]);
+        let texts = [&title, &verdict].into_iter().chain(&failure).chain(&caveat);
+        let lines: usize = texts.map(|text| wrap::wrap(text, DEFAULT_WIDTH).len()).sum();
         // The title moves below the verdict if it would push the verdict too far down.
         let title_fits_above = lines <= VERDICT_LINES;
         let has_spare_line = lines < VERDICT_LINES;
@@ -230,12 +231,10 @@ impl RunReport<'_> {
         let tone =
             if has_losses || !known_failures.is_empty() { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
-        for failure in known_failures {
-            report.warning(failure);
-        }
-        report.caveat(unsimulated::caveat([&*self.scenario.plan]));
-        if self.world.plan.real_program().is_none() {
-            report.caveat(mixed.doubt());
+        report.caveat(caveat);
+        let is_simulated = self.world.plan.real_program().is_none();
+        for warning in if is_simulated { mixed.warnings() } else { known_failures } {
+            report.warning(warning);
         }
         if !title_fits_above {
             report.aside(&title);
