@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::phases::{phase_spread_table, share_sentence};
+use crate::analysis::explain::episodes::since_formed;
 use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::just_before;
 use crate::analysis::explain::recap::Recap;
@@ -108,11 +109,15 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
         for recap in &summary.failovers {
             let began = recap.milestones.outage_start();
             table.row([
-                began.map(|at| time_since_formed(w, at)).unwrap_or_default(),
+                began.map(|at| since_formed(w, at).readable()).unwrap_or_default(),
                 recap.sentence(),
             ]);
         }
-        report.table(table);
+        // The table of outages already has the failovers that ended one.
+        let ended_outage = |recap: &Recap| recap.outage.is_some() && recap.aftermath().is_none();
+        if report.is_verbose() || !summary.failovers.iter().all(ended_outage) {
+            report.table(table);
+        }
         let new = slowest.successor.as_deref().unwrap_or_default();
         report.heading(tr!(
             "The slowest, from {} to {new}:",
@@ -174,7 +179,7 @@ fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTim
     if causes.is_empty() {
         return;
     }
-    let time = time_since_formed(w, moment);
+    let time = since_formed(w, moment).readable();
     report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
     for cause in causes {
         report.item(cause);
@@ -187,7 +192,7 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
     let moments = summary.key_moments();
     let most = if report.is_verbose() { moments.len() } else { MAX_MOMENTS };
     for moment in moments.iter().take(most) {
-        table.row([time_since_formed(w, moment.at), moment.text.clone()]);
+        table.row([since_formed(w, moment.at).readable(), moment.text.clone()]);
     }
     if moments.len() > most {
         table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
@@ -230,9 +235,4 @@ fn loaded_no_file(w: &World, restart: &Restart) -> bool {
         }
     }
     false
-}
-
-/// Returns the time since the deployment formed.
-fn time_since_formed(w: &World, at: SimTime) -> String {
-    at.since(w.trace.time_zero()).readable()
 }

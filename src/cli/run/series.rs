@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::analysis::explain::episodes::since_formed;
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::cli::operations::{Operation, OperationKind, ProcessOperation, host_names, with_places};
 use crate::support::report::grouped;
@@ -161,7 +162,7 @@ fn describe(w: &World, group: &[&Operation]) -> Option<String> {
         return None;
     }
     let more = grouped(group.len() - 1);
-    let end = time_since_formed(w, end);
+    let end = since_formed(w, end).readable();
     Some(tr!(
         "{first} (and {more} more like this until {end})",
         "{first}（到 {end} 为止还有 {more} 次类似操作）"
@@ -201,16 +202,12 @@ fn describe_turns(
     if !is_rolling || turns > hosts.len() {
         return Some(with_count(w, &text, group.len(), end));
     }
-    let end = time_since_formed(w, end);
+    let end = since_formed(w, end).readable();
     Some(tr!("{text}, until {end}", "{text}，直到 {end}"))
 }
 
 fn with_count(w: &World, text: &str, count: usize, end: SimTime) -> String {
     let count = grouped(count);
-    let end = time_since_formed(w, end);
+    let end = since_formed(w, end).readable();
     tr!("{text} ({count} times, until {end})", "{text}（共 {count} 次，直到 {end}）")
-}
-
-fn time_since_formed(w: &World, at: SimTime) -> String {
-    at.since(w.formed_at.unwrap_or_default()).readable()
 }
