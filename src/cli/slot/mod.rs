@@ -243,8 +243,10 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
         )
         .with_help(help));
     }
-    let as_count = |path: &Path| path.to_str()?.parse::<u32>().ok().filter(|_| !path.exists());
-    if let Some(count) = args.nodes.as_deref().and_then(as_count) {
+    if let Some(path) = &args.nodes
+        && !path.exists()
+        && let Ok(count) = path.to_string_lossy().parse::<u32>()
+    {
         let help = text!("did you mean `--masters {count}`?", "是不是想写 `--masters {count}`？");
         return Err(error!("--nodes takes a file", "--nodes 的值应为文件").with_help(help));
     }
