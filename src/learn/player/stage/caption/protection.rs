@@ -97,14 +97,14 @@ impl Scene<'_> {
         }
         let is_replaced = prospect.causes.iter().all(|cause| cause.master != prospect.master);
         if is_replaced && let Some(cause) = prospect.causes.first() {
-            // A replica would take over, but would not serve.
+            // A replica would take over, but would not serve. One that ties with it might.
             let successor = self.name(cause.master.index());
             let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
             let state = self.describe_state(cause.reason, &subject);
             return tr!(
                 self.lang,
-                "If {master} died now, writes would stay down: {state}.",
-                "如果 {master} 现在宕机，写入不会恢复：{state}。"
+                "If {master} died now, writes could stay down: {state}.",
+                "如果 {master} 现在宕机，写入可能无法恢复：{state}。"
             );
         }
         tr!(
