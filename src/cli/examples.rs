@@ -26,7 +26,7 @@ const EXAMPLES: &[(&str, &str, Localized)] = &[
     ("lab", "lab failover --sweep cluster-node-timeout=2s,15s --svg chart.svg", localized("Compare two timeouts, and draw a chart", "比较两个超时时间，并画出图表")),
     ("lab", "lab failover --set fault=partition --sweep client.wait=off,1", localized("See what WAIT changes in a network partition", "查看 WAIT 在网络分区中的作用")),
     ("lab", "lab failover --trials 20 --format csv", localized("Get a row for each trial", "每次试验输出一行")),
-    ("budget", "lab budget failover", localized("Weigh outages against unnecessary failovers", "权衡不可用时间和不必要的故障转移")),
+    ("budget", "lab budget failover", localized("Weigh outages against needless failovers", "权衡不可用时间和不必要的故障转移")),
     ("budget", "lab budget sentinel-failover --timeouts 2s,5s", localized("Choose between two timeouts for sentinels", "为哨兵在两个超时时间中做选择")),
     ("versions", "lab versions --versions redis-7.2,valkey-9.1", localized("Compare the failover of two versions", "比较两个版本的故障转移")),
     ("versions", "lab versions masters-die-together --versions redis-8.8,valkey-9.1", localized("Compare them when several masters die", "在多个主节点同时宕机时比较")),

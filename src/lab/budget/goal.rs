@@ -16,7 +16,7 @@ const MAX_TRIALS: usize = 3000;
 pub(crate) enum Goal {
     /// At most one outage in a hundred is longer than this.
     Outage(Dur),
-    /// There are at most this many unnecessary failovers per week.
+    /// There are at most this many needless failovers per week.
     Failovers(f64),
 }
 

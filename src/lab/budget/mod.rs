@@ -34,7 +34,7 @@ use trials::TimeoutTrials;
 #[doc(hidden)]
 pub use crate::released::deprecated::lab::budget::*;
 
-/// The outages and unnecessary failovers measured for one timeout value.
+/// The outages and needless failovers measured for one timeout value.
 #[derive(Clone, Debug)]
 pub struct Cost {
     /// The timeout in ms.
@@ -50,7 +50,7 @@ pub struct Cost {
     pub paused: usize,
     /// Number of simulated pauses that caused a failover.
     pub failovers: usize,
-    /// Unnecessary failovers per week, counting all masters.
+    /// Needless failovers per week, counting all masters.
     pub false_per_week: f64,
 }
 
@@ -85,7 +85,7 @@ pub(crate) struct MeasuredCost {
 }
 
 impl MeasuredCost {
-    /// Returns the rate of unnecessary failovers with the digits that the simulated pauses support.
+    /// Returns the rate of needless failovers with the digits that the simulated pauses support.
     /// It has more if rounding would move it to the other side of `limit`.
     pub(crate) fn rounded_failover_rate(&self, limit: f64) -> f64 {
         let rate = self.cost.false_per_week;
@@ -235,7 +235,7 @@ fn initial_masters(plan: &Plan) -> Vec<&str> {
 }
 
 /// Returns the timeout with the lowest p99 outage among those that cause at most `limit`
-/// unnecessary failovers per week. Timeouts whose p99 is not known are left out.
+/// needless failovers per week. Timeouts whose p99 is not known are left out.
 pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
     recommended_among(costs.iter(), limit)
 }

@@ -1,4 +1,4 @@
-//! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different
+//! `slotscope lab budget`: compares the outage and the number of needless failovers at different
 //! timeouts, and recommends a timeout.
 
 mod chart;
@@ -30,11 +30,11 @@ use measure::{Interruption, measure};
 #[derive(clap::Args, Debug)]
 #[command(
     about = tr!(
-        "Choose a timeout that balances outages and unnecessary failovers",
+        "Choose a timeout that balances outages and needless failovers",
         "权衡不可用时间与不必要的故障转移，选择超时时间"
     ),
     long_about = tr!(
-        "Choose a timeout that balances outages and unnecessary failovers\n\n\
+        "Choose a timeout that balances outages and needless failovers\n\n\
          For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this \
          measures the outage, and how often a master that only paused is replaced. It recommends \
          the shortest outage within --limit, or the longest timeout within --max-outage.",
@@ -73,7 +73,7 @@ pub struct BudgetArgs {
     #[arg(value_parser = Pauses::parse)]
     pauses: Pauses,
     #[arg(long, value_name = "N", default_value_t = 0.1, help = tr!(
-        "Acceptable number of unnecessary failovers per week",
+        "Acceptable number of needless failovers per week",
         "每周可以接受多少次不必要的故障转移"
     ))]
     limit: f64,

@@ -70,7 +70,7 @@ impl BudgetReport<'_> {
         }
     }
 
-    /// Says what the recommended timeout costs in unnecessary failovers, where the verdict doesn't.
+    /// Says what the recommended timeout costs in needless failovers, where the verdict doesn't.
     fn write_cost(&self, report: &mut Report, choice: &MeasuredCost) {
         let limit = self.args.limit;
         let cost = failover_rate_text(choice.rounded_failover_rate(self.args.limit));
@@ -113,7 +113,7 @@ impl BudgetReport<'_> {
             Column::right(if has_p99 { "p99" } else { "" }),
             Column::right(tr!("max", "最大")),
             Column::right(open_title),
-            Column::right(tr!("unnecessary\nfailovers a week", "每周不必要的\n故障转移")),
+            Column::right(tr!("needless\nfailovers a week", "每周不必要的\n故障转移")),
             Column::right(tr!("at most\n(95%)", "至多\n（95%）")),
         ]);
         let choice = self.recommendation().map(|measured| measured.cost.timeout);
@@ -150,7 +150,7 @@ impl BudgetReport<'_> {
         sorted[first..first + count].to_vec()
     }
 
-    /// Writes the rate of unnecessary failovers. That none was seen says nothing if the pauses were
+    /// Writes the rate of needless failovers. That none was seen says nothing if the pauses were
     /// too few to rule out the limit.
     fn rate_cell(&self, measured: &MeasuredCost) -> String {
         if measured.cost.failovers == 0 && !measured.meets(Goal::Failovers(self.args.limit)) {

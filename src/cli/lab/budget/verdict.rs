@@ -106,12 +106,12 @@ pub(super) fn timeout_text(measured: &MeasuredCost) -> String {
     Dur::ms(measured.cost.timeout).rounded()
 }
 
-/// Writes `1.4 unnecessary failovers per week`.
+/// Writes `1.4 needless failovers per week`.
 pub(super) fn failover_rate_text(rate: f64) -> String {
     let rate = Scale::Number.exact(rate);
     let noun = if rate == "1" { "failover" } else { "failovers" };
     match Lang::current() {
-        Lang::En => format!("{rate} unnecessary {noun} per week"),
+        Lang::En => format!("{rate} needless {noun} per week"),
         Lang::Zh => format!("每周 {rate} 次不必要的故障转移"),
     }
 }
