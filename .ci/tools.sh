@@ -130,6 +130,8 @@ install_test_tools() {
 install_windows_tools() {
     from_debian x86_64-w64-mingw32-gcc gcc-mingw-w64-x86-64-win32
     from_debian wine wine wine64
+    # Without it, the heap can land on an address that Wine needs, and a program then fails to start.
+    from_debian /usr/lib/wine/wine64-preloader wine64-preloader
     install_redis
     standard_library x86_64-pc-windows-gnu
 }
