@@ -20,7 +20,7 @@ use crate::support::report::{
 use crate::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
-const MAX_ROWS: usize = 3;
+pub(super) const MAX_ROWS: usize = 3;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
 /// The number of slots that are down counts as steady if its mean is this share of its maximum.

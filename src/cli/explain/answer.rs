@@ -113,9 +113,11 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
                 recap.sentence(),
             ]);
         }
-        // The table of outages already has the failovers that ended one.
+        // Unless it is cut short, the table of outages has the failovers that ended one.
+        let rows = summary.account.outages.len() + summary.account.splits().count();
+        let needs_all = report.is_verbose() || rows > outages::MAX_ROWS;
         let ended_outage = |recap: &Recap| recap.outage.is_some() && recap.aftermath().is_none();
-        if report.is_verbose() || !summary.failovers.iter().all(ended_outage) {
+        if needs_all || !summary.failovers.iter().all(ended_outage) {
             report.table(table);
         }
         let new = slowest.successor.as_deref().unwrap_or_default();
