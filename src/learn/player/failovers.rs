@@ -4,7 +4,7 @@
 //! milestones come from `explain`, so that every screen and report has the same numbers. The
 //! outage that it explains comes from the [`Account`].
 
-use super::panels::Ink;
+use super::ink::Ink;
 use crate::analysis::explain::RunningPromotions;
 use engine::base::{Localized, SimTime, localized};
 use engine::service::{Account, Outage, Span};

@@ -23,6 +23,7 @@ pub(crate) mod branches;
 pub(crate) mod coach;
 pub(crate) mod connection;
 pub(crate) mod failovers;
+pub(crate) mod ink;
 pub(crate) mod landmarks;
 mod last_action;
 pub(crate) mod narration;

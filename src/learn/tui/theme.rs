@@ -10,7 +10,7 @@ use ratatui::style::{Color, Style};
 use ratatui::text::{Line, Span};
 
 use super::words::{Localized, localized};
-pub use crate::learn::player::panels::Ink;
+pub use crate::learn::player::ink::Ink;
 
 /// The terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Session, branch::Branch, misuse};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun,
 };

@@ -14,6 +14,7 @@ pub mod glossary;
 pub(crate) mod goal;
 mod harm;
 pub(crate) mod incident;
+pub mod main_figure;
 mod measure;
 pub mod panel;
 pub(crate) mod pointer;

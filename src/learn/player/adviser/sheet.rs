@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::Consultation;
 use crate::analysis::advice::Advice;
 use crate::analysis::advice::standing::Standing;
-use crate::learn::player::{panels::Ink, stage::format_clock};
+use crate::learn::player::{ink::Ink, stage::format_clock};
 use engine::base::{Lang, tr};
 
 const MAX_FINDINGS: usize = 3;

@@ -9,45 +9,16 @@ pub(crate) mod votes;
 mod writes;
 
 use crate::analysis::explain::Failover;
-use crate::learn::player::accounts::Accounts;
+use crate::learn::player::{accounts::Accounts, ink::Ink};
 use crate::scenario::lesson::panel::Panel;
 use engine::base::{Id, Lang, Localized, SimTime};
 use engine::trace::HostId;
 use engine::world::probe::beliefs::{Beliefs, SlotBelief};
 use engine::world::probe::health::Health;
 use engine::world::probe::inspect::{Entry, LinkView};
-use engine::world::probe::view::{ClusterView, HealthLevel};
+use engine::world::probe::view::ClusterView;
 use engine::world::probe::{messages::Flight, sentinels::SentinelView};
 use engine::world::{World, time_travel::Timeline};
-
-/// The role of a piece of text. The screen's theme maps it to a colour and style.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ink {
-    Text,
-    Strong,
-    /// Less important text, such as separators, units and future events.
-    Faint,
-    /// Titles and keys.
-    Accent,
-    Good,
-    Warn,
-    Bad,
-    Paused,
-    /// The narrator's text.
-    Voice,
-    /// The colour of a node, by its index.
-    Node(usize),
-}
-
-impl From<HealthLevel> for Ink {
-    fn from(level: HealthLevel) -> Ink {
-        match level {
-            HealthLevel::Healthy => Ink::Good,
-            HealthLevel::Degraded => Ink::Warn,
-            HealthLevel::Unhealthy => Ink::Bad,
-        }
-    }
-}
 
 /// A line of a panel, as a list of styled spans. Lines with a single span are wrapped, and all
 /// others are truncated.

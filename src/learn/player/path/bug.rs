@@ -3,7 +3,7 @@
 use super::card::{Card, CardBlock, CardChoice, CodeLine, LessonInput, TextPiece};
 use super::exercise_card::goal_line;
 use super::{LessonClock, LessonPath, LessonRun, words};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
 use crate::scenario::lesson::with_section;

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::Cue;
 use crate::scenario::lesson::text::code_parts;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::card::{Card, CardBlock, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, Stop, words};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{
     FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture,
 };

@@ -4,7 +4,7 @@ use super::card::{Card, LessonInput};
 use super::exercise::{CheckResult, ExerciseAttempt, ExerciseRequest};
 use super::{LessonPath, words};
 use crate::learn::player::answers::{labelled, with_unit};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::text::seconds;
 use crate::scenario::console::steps;
 use crate::scenario::lesson::goal::{GoalResult, all_met};

@@ -3,7 +3,7 @@
 use super::card::{Card, CardBlock, CardChoice, LessonInput, pieces};
 use super::{LessonPath, words};
 use crate::learn::player::answers::{answer, tolerance, with_unit};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::exam::{Truth, replay};
 use crate::scenario::lesson::{Answer, Prediction};
 use engine::base::{Lang, tr};

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::card::{Card, LessonInput, ReportFile};
 use super::{LessonPath, words};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::text::seconds;
 use crate::scenario::console::steps;
 use crate::support::files::shell_quote;

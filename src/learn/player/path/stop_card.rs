@@ -3,7 +3,7 @@
 use super::card::{Card, CardBlock, LessonInput};
 use super::{ExerciseAttempt, LessonPath, Stop, words};
 use crate::learn::player::answers::command;
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::Phrase;
 use crate::scenario::lesson::course::CORE_SIGN;
 use crate::scenario::lesson::pointer::Pointer;

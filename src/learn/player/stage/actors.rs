@@ -2,7 +2,7 @@
 
 use super::hosts::StageHost;
 use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
-use crate::learn::player::{panels::Ink, words};
+use crate::learn::player::{ink::Ink, words};
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{localized, tr};
 use engine::world::probe::view::Process;

@@ -5,7 +5,7 @@ use super::subject::Subject;
 use super::timeline::Message;
 use super::timers::{fill, is_worrying};
 use super::{Arrow, ArrowKind, Cue, Scene, map::MovingSlot};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, tr};
 use engine::redis::bus::packet::Kind;

@@ -2,7 +2,7 @@
 
 use super::map::all_slots;
 use super::{Fill, Scene, SlotMap, SlotRange, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::slot::SLOTS;
 use engine::base::{Id, tr};
 use engine::trace::HostId;

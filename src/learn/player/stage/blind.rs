@@ -7,7 +7,7 @@ use super::{
     Actor, ActorKind, Cue, Fill, Phrase, SHARD_COLOURS, Scene, SlotMap, SlotMark, SlotRange, Span,
     StageFrame, format_clock,
 };
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::transcript::CommandStatus;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::SLOTS;

@@ -1,7 +1,7 @@
 //! The part that a cluster node has in an election: as a candidate, or as a voter.
 
 use super::{Phrase, Scene};
-use crate::learn::player::{panels::Ink, text::about};
+use crate::learn::player::{ink::Ink, text::about};
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::Fact;
 

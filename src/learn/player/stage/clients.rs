@@ -2,7 +2,7 @@
 
 use super::writes::{EndedWrite, only_reads, waits_for_replicas};
 use super::{Actor, ActorKind, Cue, Phrase, Scene};
-use crate::learn::player::{last_action::is_command, panels::Ink};
+use crate::learn::player::{ink::Ink, last_action::is_command};
 use crate::slot::SLOTS;
 use engine::base::{Dur, tr};
 use engine::redis::tools::clients::ClientSpec;

@@ -3,7 +3,7 @@
 use super::arrows::{DOT_TRAVEL_TIME, message};
 use super::timers::fill;
 use super::{Arrow, FULL_LENGTH, Scene};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::{Fact, HostId};
 

@@ -3,7 +3,7 @@
 use super::commands::COMMAND_SHOWN;
 use super::labels::{KEY_SIGN, key_label, short_key_label, shortened};
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::key_slot;

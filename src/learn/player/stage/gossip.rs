@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::arrows::{NEWS_SHOWN, message};
 use super::{Arrow, Cue, FigureRow, Scene, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::{Event, Fact};

@@ -1,7 +1,7 @@
 //! The figure that shows how a key is hashed to its slot.
 
 use super::{FigureRow, Scene, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::slot::{SLOTS, crc16, hash_tag};
 use engine::base::tr;
 

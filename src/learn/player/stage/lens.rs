@@ -3,7 +3,7 @@
 use super::labels::{KEY_SIGN, key_name};
 use super::map::MovingSlot;
 use super::{Fill, LensCell, LensPart, Phrase, Scene, SlotLens, SlotMap, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::slot::SLOTS;
 use engine::base::{Id, tr};
 use engine::trace::HostId;

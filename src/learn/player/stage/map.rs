@@ -4,7 +4,7 @@ use super::{
     Cue, Fill, LandedWrite, PartTitle, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span,
     StageFrame,
 };
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::{SLOTS, key_slot};
 use engine::base::{Dur, Id, tr};

@@ -67,7 +67,7 @@ use self::{
     at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, shards::StageShard,
     sides::PartitionSides, timeline::Story,
 };
-use super::{accounts::Accounts, panels::Ink};
+use super::{accounts::Accounts, ink::Ink};
 use crate::analysis::explain::prospect::Prospect;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, Lang, SimTime, tr};

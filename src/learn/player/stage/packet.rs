@@ -2,7 +2,7 @@
 
 use super::arrows::message;
 use super::{Arrow, Cue, Figure, FigureRow, Scene, Span, format_bytes};
-use crate::learn::player::{panels::Ink, text::about};
+use crate::learn::player::{ink::Ink, text::about};
 use engine::base::{Id, tr};
 use engine::redis::Message;
 use engine::redis::bus::node::Flags;

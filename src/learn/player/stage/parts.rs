@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::TimeFigure;
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 
 /// Positions along a bar or an arrow are fractions of this number.
 pub(crate) const FULL_LENGTH: u32 = 1000;

@@ -1,7 +1,7 @@
 //! Groups the nodes into shards.
 
 use super::Scene;
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
 use engine::world::probe::lanes::{LaneFailover, Lanes};

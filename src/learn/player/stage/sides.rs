@@ -1,7 +1,7 @@
 //! Groups all hosts into the sides of a partition.
 
 use super::{Cue, Phrase, Scene, Wall, commands::COMMAND_SHOWN};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Id, tr};
 use engine::trace::HostId;

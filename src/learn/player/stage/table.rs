@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::{Actor, ActorKind, Phrase, StageFrame};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use engine::base::{Lang, localized, tr};
 
 const MAX_COLUMNS: usize = 4;

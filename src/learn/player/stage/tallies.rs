@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use super::failover::VoteRequest;
 use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Phrase, Scene, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, tr};
 use engine::redis::rules::majority;

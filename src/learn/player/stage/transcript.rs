@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
+use crate::learn::player::ink::Ink;
 use crate::learn::player::landmarks::is_failure;
-use crate::learn::player::panels::Ink;
 use crate::learn::player::pending::changes_cluster;
 use crate::learn::player::text::padded;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{FigureRow, Scene, Span};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::text::padded;
 use engine::base::{Id, Localized, localized, tr};
 use engine::trace::HostId;

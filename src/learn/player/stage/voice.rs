@@ -3,7 +3,7 @@
 use super::sentinels::main_group;
 use super::timers::is_worrying;
 use super::{Phrase, Scene, Span, format_clock};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::slot::SlotSet;
 use engine::base::{Id, tr};
 use engine::trace::HostId;

@@ -3,7 +3,7 @@
 use super::arrows::{NEWS_SHOWN, message};
 use super::sentinels::main_group;
 use super::{Arrow, Cue, Scene};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Id, localized, tr};
 use engine::redis::{Addr, Message};

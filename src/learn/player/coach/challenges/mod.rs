@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use super::menu::{Menu, MenuPick, MenuRow};
 use super::{CHALLENGES, row_index};
-use crate::learn::player::{panels::Ink, stage::Span};
+use crate::learn::player::{ink::Ink, stage::Span};
 use crate::scenario::{Source, library};
 use engine::base::{Bilingual, Error, Localized, error, text, tr};
 

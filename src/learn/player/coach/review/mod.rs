@@ -8,7 +8,7 @@ use super::menu::{Menu, MenuPick, MenuRow};
 use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
 use crate::analysis::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
 use crate::analysis::hindsight::{Help, Hindsight};
-use crate::learn::player::{MAX_RERUN_NODES, panels::Ink, stage::Span};
+use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, stage::Span};
 use crate::scenario::console::{save, steps};
 use crate::scenario::vary::varied_text;
 use crate::scenario::{Directives, Scenario, Source};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::analysis::explain::outage::{describe_setback, why_stuck};
 use crate::learn::player::stage::{Cue, Scene, Situation, Span};
-use crate::learn::player::{panels::Ink, text::about};
+use crate::learn::player::{ink::Ink, text::about};
 use engine::base::{Dur, Id, SimTime, localized, tr};
 use engine::check::Cause;
 use engine::redis::tools::clients::ClientSpec;

@@ -1,7 +1,7 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
 use crate::analysis::explain::prospect::Prospect;
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Phrase, Scene, Span};
 use engine::base::{Dur, Id, tr};
 use engine::rerun::readiness::Readiness;

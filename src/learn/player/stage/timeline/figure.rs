@@ -6,7 +6,7 @@ use super::parts::{columns, first_fitting};
 use super::spacing::{Distance, Spacing};
 use super::story::{Attempt, Step, Story};
 use super::{FigureRoom, Lane, LaneMessage, LaneSpan, PhaseColumn, TimeFigure};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
 use crate::learn::player::text::about;
 use crate::scenario::lesson::pointer::Pointer;

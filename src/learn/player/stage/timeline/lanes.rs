@@ -2,7 +2,7 @@
 
 use super::marks::{FAULT, FEW_VOTERS, Mark, VERDICT};
 use super::{LaneLine, Story};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Phrase, Scene, Span};
 use engine::base::{Localized, SimTime, localized, tr};
 use engine::trace::phase::Phase;

@@ -1,7 +1,7 @@
 //! What each node does in a failover. Every mark is one event of the trace.
 
 use super::{LaneLine, Story};
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Phrase, Scene, Span};
 use engine::base::{Id, Lang, Localized, SimTime, localized, tr};
 use engine::redis::Addr;

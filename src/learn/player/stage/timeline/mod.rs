@@ -7,6 +7,7 @@
 //! The layout of a failover knows its next events, so that nothing shifts when they come. It shows
 //! only those that have happened.
 
+mod band;
 mod figure;
 mod lanes;
 mod marks;
@@ -17,6 +18,8 @@ mod story;
 mod tests;
 mod writes;
 
+pub(super) use band::Band;
+pub(crate) use band::Tone;
 pub(crate) use figure::DURATION_WIDTH;
 pub(super) use marks::Message;
 pub(crate) use parts::*;

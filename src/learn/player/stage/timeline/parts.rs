@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Phrase, Span};
 use crate::support::report::wrap::width;
 

@@ -6,7 +6,7 @@ use super::lanes::{LaneGroup, Part};
 use super::parts::{columns, first_fitting};
 use super::{Lane, LaneLine, LaneSpan, Story, Tick, TimeFigure};
 use crate::analysis::explain::marks::past_marks;
-use crate::learn::player::panels::Ink;
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::writes::{
     GradedWrite, WriteGrade, only_reads, waits_for_replicas,
 };
