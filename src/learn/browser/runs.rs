@@ -15,7 +15,7 @@ use crate::support::files::size;
 use engine::base::halt::{self, MAX_DATA_BYTES};
 use engine::base::tr;
 
-/// A tab has one run, and a second one while it compares timeouts.
+/// Each tab has one run.
 pub const MAX_RUNS: usize = 32;
 
 pub(super) struct Runs {

@@ -7,9 +7,7 @@
 
 mod branch;
 mod buttons;
-mod chart;
 mod coach;
-mod details;
 mod frame;
 mod info;
 mod lesson;

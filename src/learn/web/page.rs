@@ -47,13 +47,10 @@ pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
 /// Fails if the deployment does not form.
 pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<String>, Error> {
     work_until(&mut session, "counted", EVENTS_PER_RECORDING_STEP)?;
-    let mut header = json!({
+    let header = json!({
         "info": session.ask(&json!({"do": "info"}))?,
-        "chart": session.ask(&json!({"do": "chart"}))?,
         "text": if can_run { source_text(&session) } else { None },
     });
-    // Panels need a running simulator.
-    header["info"]["panels"] = json!([]);
     let Some(recording) = with_frames(&header, &mut session, most) else { return Ok(None) };
     let data = pack(&recording);
     let mut scripts = format!("<script type=\"text/plain\" id=\"recording\">{data}</script>\n");
@@ -124,7 +121,6 @@ fn first_frame_script(session: &mut Session) -> Result<String, Error> {
     for lang in Lang::ALL {
         let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
         info["model"] = Value::Null;
-        info["panels"] = json!([]);
         let frame = session.ask(&json!({"do": "see", "t": 0}))?;
         all.push(json!({"info": info, "frames": [frame], "text": source_text(session)}));
     }

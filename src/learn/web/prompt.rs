@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Session, info::FailureTimeouts};
+use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
 use crate::learn::player::branches;
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::{PromptConnection, running_node};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::learn::player::transcript::transcript;
 use crate::scenario::console::{self, Request, checks, files, launch, steps};
 use engine::base::{Dur, Error, SimTime, error};
 use engine::rerun::OneByOne;
-use engine::world::plan::Action;
+use engine::world::plan::{Action, Plan};
 
 /// The run continues for at least this long after an action, plus twice the failure detection
 /// timeout.
@@ -95,6 +96,13 @@ impl Session {
         }
     }
 
+    /// Returns the console's lines up to time `t`, each with whether the user has typed it.
+    pub(super) fn console_lines(&mut self, t: SimTime) -> Value {
+        let lang = self.lang;
+        let lines = transcript(self.branch_mut().seek(t), lang).into_iter();
+        lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
+    }
+
     /// Returns the node that gets a command which names none.
     pub(super) fn prompt_node(&self, selected: usize) -> usize {
         if self.is_blind() {
@@ -164,7 +172,7 @@ impl Session {
         let branch = self.branch_mut();
         branch.act(t, actions);
         let end = branch.simulated_to().since(branch.formed_at()) + TIME_AFTER_ACTION;
-        let timeout = FailureTimeouts::of(&self.plan).detection_ms();
+        let timeout = detection_ms(&self.plan);
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
         Ok(())
     }
@@ -185,4 +193,14 @@ impl Session {
             };
         }
     }
+}
+
+/// Returns the node timeout or the sentinels' down-after time, if anything detects failures.
+fn detection_ms(plan: &Plan) -> Option<u64> {
+    let server = plan.nodes.iter().find(|node| node.sentinel.is_none())?;
+    if server.conf.cluster_enabled {
+        return Some(server.conf.cluster_node_timeout);
+    }
+    let sentinel = plan.nodes.iter().find_map(|node| node.sentinel.as_ref())?;
+    sentinel.masters.first()?.down_after_ms.try_into().ok()
 }

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::frame::ViewOptions;
-use super::{Session, branch::Branch, chart, details, misuse};
+use super::{Session, branch::Branch, misuse};
 use crate::learn::player::{coach::Coach, speed::Speed};
 use crate::scenario::console::save::{Run, text_of};
-use crate::scenario::{self, console, lesson::panel::Panel};
+use crate::scenario::{self, console};
 use engine::base::{Dur, Error, SimTime};
 use engine::trace::Level;
 use engine::world::plan::Action;
@@ -16,7 +16,6 @@ const DEFAULT_EVENTS: u64 = 10_000;
 
 impl Session {
     pub(super) fn handle(&mut self, request: &Value) -> Result<Value, Error> {
-        let lang = self.lang;
         let line = request["line"].as_str().unwrap_or_default();
         let t = self.branch().absolute(request["t"].as_i64().unwrap_or(0));
         let options = self.view_options(request)?;
@@ -24,24 +23,13 @@ impl Session {
         match request["do"].as_str().unwrap_or_default() {
             "info" => Ok(self.info()),
             "work" => self.work(request["events"].as_u64().unwrap_or(DEFAULT_EVENTS)),
-            "chart" if self.is_blind() => Ok(chart::blind(self.branch(), self.end_time())),
-            "chart" => Ok(chart::chart(self.branch(), self.end_time(), lang)),
             "see" => Ok(self.see(request["since"].as_i64(), t, options)),
-            "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
-            "panel" => {
-                let panel = request["panel"].as_str().and_then(Panel::named);
-                let panel = panel.ok_or_else(|| misuse("no such panel"))?;
-                Ok(self.branch_mut().panel(t, panel, selected, lang))
-            }
-            "beliefs" => Ok(json!(details::beliefs(self.branch_mut().seek(t).world()))),
-            "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
-            "outage" => Ok(self.branch_mut().totals(t, lang)),
             "line" => self.enter_line(t, line, selected),
             "complete" => {
                 let all = console::completions(line, &self.plan);
                 Ok(json!({"line": console::complete(line, &self.plan), "all": all}))
             }
-            "console" => Ok(self.branch_mut().transcript(t, lang)),
+            "console" => Ok(self.console_lines(t)),
             "dismiss" => {
                 self.consultation = None;
                 Ok(json!({}))

@@ -33,7 +33,6 @@ function switchRun(info, { text, set, t }) {
   Object.assign(view, { text, set });
   begin(info);
   seek(t);
-  loadChart();
 }
 
 const hasReruns = () => view.frame.coach.menu?.progress != null;

@@ -37,7 +37,6 @@ function follow(move) {
   }
   if (move.hasPassed && move.unsaved) note(say("unsaved", move.unsaved), true);
   seek(view.t);
-  if (view.formed) loadChart();
 }
 
 /** @param {Piece[]} pieces */

@@ -16,14 +16,6 @@ async function unpack(packed, format) {
   });
 }
 
-/**
- * Returns a function that sends requests to a run of its own. Workers use it, too.
- * @param {EngineSource} source @param {() => void} [onLost] Called if the program drops the run.
- */
-function connect(source, onLost = () => {}) {
-  return typeof source === "string" ? connectToProgram(source, onLost) : connectToModule(source);
-}
-
 /** @param {string} address @param {() => void} onLost @returns {Promise<Ask>} */
 async function connectToProgram(address, onLost) {
   const run = `${address}runs/${crypto.randomUUID()}`;
@@ -75,15 +67,17 @@ async function loadModule() {
  * @returns {Promise<Ask>}
  */
 async function loadEngine() {
-  loadEngine.source ??= program ?? (await loadModule());
-  const engine = await connect(loadEngine.source, () => {
-    // The failure of a request tells whether the program has ended.
+  // The failure of a request tells whether the program has ended.
+  const onLost = () => {
     try {
       engine({ do: "finished" });
     } catch (error) {
       halt(error);
     }
-  });
+  };
+  const engine = await (program
+    ? connectToProgram(program, onLost)
+    : connectToModule(await loadModule()));
   return (question) => {
     try {
       return engine({ lang: ["en", "zh"][lang], ...question });
@@ -93,7 +87,6 @@ async function loadEngine() {
     }
   };
 }
-loadEngine.source = /** @type {EngineSource | null} */ (null);
 
 /** Stops the page, and says why. @param {unknown} error */
 function halt(error) {
@@ -123,9 +116,7 @@ function recorded(run) {
       case "info":
         return run.info;
       case "work":
-        return { formed: true, known: run.chart.known, done: true, counted: true };
-      case "chart":
-        return run.chart;
+        return { formed: true, known: run.info.end, done: true, counted: true };
       case "see": {
         // Playback stops at the first frame of a failover.
         const [first, ...passed] = run.frames.slice(
@@ -134,8 +125,6 @@ function recorded(run) {
         );
         return passed.find((frame) => frame.pace && !first.pace) ?? passed.at(-1) ?? first;
       }
-      case "beliefs":
-        return [];
       case "complete":
         return { line: question.line, all: [] };
       default:

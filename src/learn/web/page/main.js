@@ -75,19 +75,6 @@ function currentLink() {
   return { name, text, seed, model, set, actions, t, ...selection, lesson, stop, dial, exercise };
 }
 
-/**
- * Repeats the run and its actions with another setting.
- * @param {string} key @param {number} value
- */
-async function changeSetting(key, value) {
-  const { playing, set } = view;
-  await goTo({
-    ...currentLink(),
-    set: [...set.filter((s) => !s.startsWith(`${key}=`)), `${key}=${value}`],
-  });
-  play(playing);
-}
-
 /** The run that opens if a link names none. @type {Recording} */
 let home;
 
@@ -141,7 +128,6 @@ async function goTo(place) {
     node: view.info.nodes.indexOf(place.node),
   });
   if (t || !exercise) seek(t);
-  if (view.formed) loadChart();
   return true;
 }
 
@@ -188,7 +174,6 @@ async function switchLanguage() {
   store("slotscope.lang", String(lang));
   translate();
   view.info = ask({ do: "info" });
-  loadChart();
   loadFrame();
 }
 
@@ -254,9 +239,7 @@ function draw() {
   drawMenu();
   drawAdvice();
   drawNode();
-  drawTried();
   drawBranches();
-  drawDetails();
   // The stage comes last, because it fits itself into the room that is left.
   drawStage(view.frame.stage);
 }
@@ -264,8 +247,6 @@ function draw() {
 $("play").onclick = toggle;
 $("back").onclick = () => step(-1);
 $("on").onclick = () => step(1);
-$("nearer").onclick = () => zoom(0.4);
-$("wider").onclick = () => zoom(2.5);
 $("open").onclick = showList;
 $("share").onclick = share;
 $("save").onclick = () => save();
@@ -292,7 +273,7 @@ new ResizeObserver(redraw).observe($("stage"));
   try {
     home = recording
       ? await (await unpack(recording.textContent ?? "", "deflate")).json()
-      : { chart: EMPTY, ...window.SLOTSCOPE_FIRST[lang] };
+      : window.SLOTSCOPE_FIRST[lang];
   } catch {
     return put($("wait"), say("oldBrowser"));
   }

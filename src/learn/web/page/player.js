@@ -23,18 +23,12 @@ const LOOK_AHEAD = 300_000;
 const QUICK_COMMAND = 100_000;
 /** The longest wall-clock time that waiting for a command should take, in microseconds. */
 const LONGEST_WAIT = 4_000_000;
-/** Longer series of similar headlines become one entry. */
-const MOST_ALIKE = 8;
-
-/** @type {Chart} */
-const EMPTY = { known: 0, lanes: [], events: [] };
 
 /** The value of fields that are set before the first frame is drawn. */
 const UNSET = /** @type {never} */ (null);
 
 const view = {
   info: /** @type {Info} */ (UNSET),
-  chart: { ...EMPTY },
   frame: /** @type {Frame} */ (UNSET),
   t: 0,
   /** The node or the client whose beliefs the stage shows, or -1. */
@@ -53,6 +47,8 @@ const view = {
   goal: /** @type {Goal | null} */ (null),
   /** The lesson about the latest failover or loss that the reader has seen. */
   lessonOnRun: "",
+  /** The time up to which the run is computed. */
+  known: 0,
   /** Whether the run is computed to its end, and whether the clients' writes are counted. */
   done: false,
   counted: false,
@@ -149,7 +145,7 @@ function openRun(place) {
 /** Starts a run from its beginning. @param {Info} info */
 function begin(info) {
   Object.assign(view, { t: 0, as: -1, node: -1, failover: null, playing: false, goal: null });
-  Object.assign(view, { formed: false, lessonOnRun: "", chart: { ...EMPTY } });
+  Object.assign(view, { formed: false, lessonOnRun: "", known: 0 });
   printText("");
   loadFinished();
   setInfo(info);
@@ -159,7 +155,6 @@ function begin(info) {
 /** Computes for a number of milliseconds. @param {number} ms */
 function work(ms) {
   const until = performance.now() + ms;
-  const before = view.done;
   do {
     const begin = performance.now();
     const w = ask({ do: "work", events: ms > 50 ? 4000 : Math.round(work.events) });
@@ -178,29 +173,16 @@ function work(ms) {
       return;
     }
     [view.done, view.counted] = [w.done, w.counted];
-    if (w.formed) view.chart.known = Math.max(view.chart.known, Math.min(w.known, view.info.end));
+    if (w.formed) view.known = Math.max(view.known, Math.min(w.known, view.info.end));
   } while (!(view.done && view.counted) && performance.now() < until);
-  // The chart of a long run is large, so it is not loaded in every frame.
-  const stale = performance.now() - loadChart.at > Math.max(500, 8 * loadChart.took);
-  if (view.formed && ((view.done && !before) || view.counted || stale)) loadChart();
 }
 
 work.events = 1000;
 
 /** Computes the run up to a time, which takes longer than a frame. @param {Micros} t */
 function reach(t) {
-  while (!view.done && !(view.formed && view.chart.known > t)) work(100);
+  while (!view.done && !(view.formed && view.known > t)) work(100);
 }
-
-/** Loads the chart of the run, as far as it is computed. */
-function loadChart() {
-  const begin = performance.now();
-  view.chart = ask({ do: "chart" });
-  loadChart.at = performance.now();
-  loadChart.took = loadChart.at - begin;
-  redraw();
-}
-loadChart.at = loadChart.took = 0;
 
 /**
  * Loads the present moment. If playback has come from `since`, it stops where a failover begins.
@@ -298,7 +280,7 @@ function advance(now) {
   if (!view.playing || !view.formed) return;
   const since = Math.floor(view.t);
   const end = view.goal?.to ?? view.info.end;
-  const known = view.done ? end : Math.max(view.t, view.chart.known - LOOK_AHEAD);
+  const known = view.done ? end : Math.max(view.t, view.known - LOOK_AHEAD);
   view.t = Math.min(view.t + ms * 1000 * pace(), nextPaceChange(), end, known);
   loadFrame(view.speed ? undefined : since);
   if (view.t >= end) reachGoal();
@@ -353,9 +335,8 @@ function continueFrom(info) {
   setInfo(info);
   const last = info.actions.at(-1);
   if (last && (info.actions.length > actions.length || last[0] >= view.t)) view.t = last[0];
-  view.chart = { ...view.chart, known: view.t };
+  view.known = view.t;
   seek(view.t);
-  loadChart();
 }
 
 /**
@@ -390,9 +371,8 @@ startEngine.begun = /** @type {Promise<boolean> | null} */ (null);
 /** @param {number} branch */
 function switchBranch(branch) {
   setInfo(ask({ do: "branch", branch }));
-  view.chart = { ...view.chart, known: 0 };
+  view.known = 0;
   seek(view.t);
-  loadChart();
 }
 
 /** Goes back to before the last action, in the branch that does not have it. */
@@ -423,30 +403,7 @@ function download(file, text) {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-/**
- * Returns the headlines up to a time. A long series of similar ones is reduced to the first.
- * @param {Micros} until
- */
-function headlines(until) {
-  const big = view.chart.events.filter((event) => event.big && event.t <= until);
-  const shapes = big.map((event) => event.text.replace(/\d+/g, ""));
-  /** @type {Headline[]} */
-  const all = [];
-  for (let i = 0, next = 0; i < big.length; i = next) {
-    for (next = i + 1; next < big.length && shapes[next] === shapes[i];) next++;
-    if (next - i > MOST_ALIKE) all.push({ ...big[i], more: next - i - 1 });
-    else all.push(...big.slice(i, next));
-  }
-  return all;
-}
-
-/** Goes to the next or the previous headline. @param {1 | -1} way */
+/** Goes a second forward or back. @param {1 | -1} way */
 function step(way) {
-  if (!isFree()) return;
-  // In the exam, even the times of events would give something away.
-  if (view.info.blind) return goToTime(view.t + way * 1e6);
-  const all = headlines(Infinity);
-  const event = way > 0 ? all.find(({ t }) => t > view.t) : all.findLast(({ t }) => t < view.t);
-  goToTime(event?.t ?? (way > 0 ? view.info.end : 0));
-  put($("said"), [seconds(view.t), event?.who, event?.text].join(" "));
+  goToTime(view.t + way * 1e6);
 }

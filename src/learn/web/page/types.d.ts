@@ -12,7 +12,6 @@ interface Requests {
   finished: [{}, string[]];
   info: [{}, Info];
   work: [{ events: number }, Work];
-  chart: [{}, Chart];
   /** With `since`, the frame may be earlier than `t`, where a command begins a failover. */
   see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; room: FigureRoom | null; failover?: number; stoppedFor?: number }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
@@ -22,13 +21,8 @@ interface Requests {
   menu: [{ row?: number; events?: number; close?: boolean }, Menu | null];
   complete: [{ line: string }, { line: string; all: string[] }];
   console: [{ t: Micros }, ConsoleLine[]];
-  panel: [{ panel: string; t: Micros; node: NodeIndex }, PanelLine[]];
-  /** The opinion of each node about each other one, or "". */
-  beliefs: [{ t: Micros }, string[][]];
   branch: [{ branch: number }, Info];
-  totals: [{ t: Micros }, Totals[]];
   save: [{}, { text: string; file: string; error?: string }];
-  outage: [{ t: Micros }, Totals];
   teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
   press: [{ input: Input | null; t: Micros }, Move];
   digest: [{}, { digest: string; events: number; ok: boolean }];
@@ -38,9 +32,6 @@ type RequestOf<Kind extends keyof Requests> = { do: Kind; lang?: string } & Requ
 type EngineRequest = { [Kind in keyof Requests]: RequestOf<Kind> }[keyof Requests];
 type EngineReply = Requests[keyof Requests][1] | { error: string };
 type Ask = <Kind extends keyof Requests>(question: RequestOf<Kind>) => Requests[Kind][1];
-
-/** The address of the program, or the compiled engine. */
-type EngineSource = string | WebAssembly.Module;
 
 /** The exports of the engine's WebAssembly module. */
 type EngineExports = { memory: WebAssembly.Memory; room(length: number): number; ask(): bigint };
@@ -86,7 +77,6 @@ interface Info {
   sentinels: boolean;
   nodes: string[];
   clients: string[];
-  settings: Record<string, number | null>;
   /** Whether the scenario itself changes the deployment. */
   hasFaults: boolean;
   /** The title, if the scenario is a lesson. */
@@ -102,15 +92,16 @@ interface Info {
   exercise: boolean;
   /** Whether the page shows only what the learner has asked a node. */
   blind: boolean;
-  branches: { parted: Micros | null; parent: number | null }[];
+  branches: BranchInfo[];
   /** Index of the current branch. */
   current: number;
-  /** Panels that consist of text: name, title, description. */
-  panels: [string, string, string][];
   /** The user's actions in the current branch, as lines of the console. */
   actions: [Micros, string][];
   error?: string;
 }
+
+/** The name is empty for the original run. */
+interface BranchInfo { name: string; parted: Micros | null; parent: number | null }
 
 interface Work { formed: boolean; known: Micros; done: boolean; counted: boolean; error?: string }
 
@@ -329,37 +320,7 @@ interface Move {
 /** Where playback stops, how fast it gets there, and what happens then. */
 interface Goal { to: Micros; leastSpeed: number; speed?: Speed | null; then?: () => void }
 
-// ---- details and comparisons -------------------------------------------------------------------
-
-interface RunEvent {
-  /** Index in the trace. `cause` refers to it. */
-  i: number;
-  t: Micros;
-  who: string;
-  text: string;
-  big: boolean;
-  cause: number | null;
-}
-
-/** An entry in the list of events. `more` is the number of similar events that it replaces. */
-type Headline = RunEvent & { more?: number };
-
-interface Chart {
-  known: Micros;
-  /** The states of each node, with the times at which they begin. */
-  lanes: [Micros, string][][];
-  events: RunEvent[];
-}
-
-interface Totals {
-  name: string;
-  writes: { acked: number; lost: number; refused: number } | null;
-  /** The longest outage so far, or null if there has been none. */
-  outage: Micros | null;
-  /** False while an outage is under way. */
-  isOver: boolean;
-  takeovers: { from: string; by: string }[];
-}
+// ---- scenarios and links -----------------------------------------------------------------------
 
 /** An entry of the list of scenarios. `section` is a section of the textbook. */
 interface LibraryEntry {
@@ -389,13 +350,9 @@ interface Link {
   broken?: boolean;
 }
 
-/** A line of a panel, in pieces of text with their ink. */
-type PanelLine = [string, string][];
-
 /** A recorded run that is part of the page. */
 interface Recording {
   info: Info;
-  chart: Chart;
   frames: Frame[];
   /** The text of the scenario, unless it is a built-in one. */
   text: string | null;
@@ -407,5 +364,5 @@ interface Window {
   /** Whether the page comes from `slotscope play --browser`. */
   SLOTSCOPE_IS_SERVED?: boolean;
   /** The run that opens by itself, in English and Chinese. It contains only the first frame. */
-  SLOTSCOPE_FIRST: Omit<Recording, "chart">[];
+  SLOTSCOPE_FIRST: Recording[];
 }

@@ -75,49 +75,8 @@ const WORDS = {
   consoleHint: ["a command for {0}, or help", "发给 {0} 的命令，或 help"],
   history: ["All output", "全部输出"],
   undo: ["Undo the last action", "撤销上一步操作"],
-  branches: ["Branches at {0}", "分支对比（截至 {0}）"],
+  branches: ["Branches", "分支"],
   original: ["original run", "原来的运行"],
-  failovers: ["failovers", "故障转移"],
-  replaced: ["{0} replaced {1}", "{0} 接替 {1}"],
-  outage: ["longest outage", "最长中断"],
-  acked: ["acknowledged writes", "已确认的写入"],
-  lost: ["of them lost", "其中丢失"],
-  refused: ["refused", "被拒绝"],
-  none: ["none", "无"],
-  endless: ["never ends", "没有恢复"],
-  nodeTimeout: ["node timeout", "节点超时"],
-  downAfter: ["down-after time", "主观下线时间"],
-  tried: ["Outage by {0}", "{0}对中断时间的影响"],
-  triedPrice: [
-    "The price of a short one: a master that only stalls for that long is replaced, too.",
-    "调短的代价：主节点只是卡顿了这么久，也会被换掉。",
-  ],
-  // Details.
-  details: ["Details", "详情"],
-  lanes: ["Nodes over time", "各节点的状态变化"],
-  nearer: ["Zoom in", "放大"],
-  wider: ["Zoom out", "缩小"],
-  events: ["Events", "事件"],
-  because: ["because", "因为"],
-  more: ["(and {0} similar events)", "（类似的还有 {0} 条）"],
-  beliefs: ["How each node (row) sees the others", "各节点（每行一个）的节点视图"],
-  panel: ["Report", "报告"],
-  is_ok: ["ok", "正常"],
-  is_pfail: ["suspected (PFAIL)", "疑似下线（PFAIL）"],
-  is_fail: ["failed (FAIL)", "已下线（FAIL）"],
-  sentinel_pfail: ["down for this sentinel (SDOWN)", "主观下线（SDOWN）"],
-  sentinel_fail: ["down by quorum (ODOWN)", "客观下线（ODOWN）"],
-  is_handshake: ["handshake", "正在握手"],
-  is_unknown: ["unknown", "未知"],
-  is_down: ["not running", "没有运行"],
-  is_starting: ["starting", "正在启动"],
-  is_paused: ["paused", "已暂停"],
-  is_busy: ["busy with a command", "正忙于一条命令"],
-  is_syncing: ["syncing with its master", "正在与主节点同步"],
-  is_refuses: ["refuses commands", "拒绝命令"],
-  is_master: ["master", "主节点"],
-  is_replica: ["replica", "从节点"],
-  is_sentinel: ["sentinel", "哨兵"],
 
   // Errors.
   noEngine: ["This page contains only a recording of the run. To change the run, open it with slotscope play --browser.", "这个页面只保存了当时的运行过程。想修改它，请用 slotscope play --browser 打开。"],
@@ -174,13 +133,6 @@ function say(key, ...parts) {
 /** @param {Micros} t */
 function seconds(t, digits = 3) {
   return `${(t / 1e6).toFixed(digits)} s`;
-}
-
-/** Formats a duration with two or three digits. @param {Micros} d */
-function about(d) {
-  if (d < 1e3) return `${Math.round(d)} µs`;
-  if (d < 1e6) return `${(d / 1e3).toFixed(d < 1e4 ? 1 : 0)} ms`;
-  return `${(d / 1e6).toFixed(d < 1e7 ? 2 : 1)} s`;
 }
 
 /** @param {number} n */

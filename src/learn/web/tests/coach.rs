@@ -97,9 +97,9 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     let status = |frame: Value| frame["stage"]["status"][0]["text"].clone();
     assert_eq!(status(see(&mut session, SECOND)), "healthy");
     assert_ne!(status(see(&mut session, SECOND + 100_000)), "healthy");
-    let totals = ask(&mut session, json!({"do": "outage", "t": t}));
-    let outage = engine::base::Dur(totals["outage"].as_u64().expect("an outage")).readable();
     let caption = see(&mut session, t)["guide"][0]["text"].to_string();
+    let branch = session.branch();
+    let outage = branch.accounts().outage(branch.absolute(t as i64)).expect("an outage").readable();
     let promise = format!("`down-after-milliseconds=1600ms`. Outage: {outage}, not 6.");
     assert!(caption.contains(&promise), "{caption}");
 

@@ -8,9 +8,8 @@ mod stage;
 use serde_json::{Value, json};
 
 use super::{Session, library, recording, source};
-use crate::learn::player::text::about;
 use crate::scenario::library::lessons;
-use engine::base::{Dur, Lang};
+use engine::base::Lang;
 use engine::trace::{Level, MODEL};
 
 fn open(name: &str) -> Session {
@@ -127,18 +126,9 @@ fn repeats_a_changed_run_from_its_actions() {
     let action = done["info"]["actions"][0].clone();
     assert_eq!(action[1], "kill n2");
     finish(&mut session);
-    let chart = ask(&mut session, json!({"do": "chart"}));
-    let totals = ask(&mut session, json!({"do": "totals", "t": 60_000_000}));
-    assert_eq!(totals[0]["takeovers"], json!([]));
-    assert_eq!(totals[1]["takeovers"], json!([{"from": "n2", "by": "n5"}]));
     let after = see(&mut session, 60_000_000);
-    let outage = about(Dur(totals[1]["outage"].as_u64().expect("an outage")));
-    let title = &after["stage"]["timeline"]["title"]["forms"][0];
-    assert_eq!(
-        *title,
-        format!("n5 replaced n2 after an outage of {outage}"),
-        "the comparison agrees"
-    );
+    let title = after["stage"]["timeline"]["title"]["forms"][0].to_string();
+    assert!(title.contains("n5 replaced n2"), "{title}");
     assert_eq!(after["lesson"], "lessons/18-automatic-failover");
 
     // The pace leads from event to event, and is slow at the vote.
@@ -164,7 +154,6 @@ fn repeats_a_changed_run_from_its_actions() {
     see(&mut other, 60_000_000);
     let view = json!({"do": "see", "t": 9_000_000, "as": 2});
     assert_eq!(ask(&mut other, view.clone()), ask(&mut session, view));
-    assert_eq!(ask(&mut other, json!({"do": "chart"})), chart);
 
     // The saved scenario contains the action.
     let saved = ask(&mut session, json!({"do": "save"}));
@@ -243,10 +232,8 @@ fn explains_what_is_wrong_with_a_scenario() {
     let mut session =
         Session::open(source(&set).expect("a setting"), Some(3), Lang::Zh).expect("a scenario");
     let info = ask(&mut session, json!({"do": "info"}));
-    assert_eq!(
-        (&info["settings"]["cluster-node-timeout"], &info["seed"]),
-        (&json!(2000), &json!(3))
-    );
+    assert_eq!(info["seed"], 3);
+    assert_eq!(session.plan.nodes[0].conf.cluster_node_timeout, 2000);
 }
 
 #[test]
@@ -292,12 +279,8 @@ fn a_blind_exercise_has_no_details_and_no_buttons() {
     let t = follow(&mut session, &moved);
     let frame = ask(&mut session, json!({"do": "see", "t": t, "node": 1, "as": 0}));
     assert_eq!(frame["stage"], see(&mut session, t)["stage"]);
-    let chart = ask(&mut session, json!({"do": "chart"}));
-    for hidden in [&frame["actions"], &frame["guide"], &chart["events"], &chart["lanes"]] {
+    for hidden in [&frame["actions"], &frame["guide"]] {
         assert_eq!(*hidden, json!([]));
-    }
-    for request in ["panel", "beliefs", "totals"] {
-        assert_eq!(ask(&mut session, json!({"do": request, "t": t, "panel": "Health"})), json!([]));
     }
 }
 
