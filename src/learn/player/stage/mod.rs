@@ -29,6 +29,7 @@ mod inquiry;
 mod key_figures;
 mod labels;
 mod lens;
+mod list;
 mod map;
 mod pace;
 mod packet;
@@ -53,6 +54,7 @@ mod watch;
 mod writes;
 
 pub(crate) use caption::Guide;
+pub(crate) use list::{Cell, ListFigure, ListRow, Thread};
 pub(crate) use pace::{Pace, look_ahead, rewind_to_command};
 pub(crate) use parts::*;
 pub(crate) use shards::{SHARD_COLOURS, successor};
@@ -69,7 +71,7 @@ use self::{
 };
 use super::{accounts::Accounts, ink::Ink};
 use crate::analysis::explain::prospect::Prospect;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Dur, Id, Lang, SimTime, tr};
 use engine::service::{Account, Service};
 use engine::trace::{Event, HostId};
@@ -105,6 +107,11 @@ pub(crate) struct Cue {
     pub selected: usize,
     /// The packet that the viewer has picked to read.
     pub packet: Option<PacketChoice>,
+    pub figure: MainFigure,
+    /// The id of the selected row of a list. Without one, the list selects a row itself.
+    pub row: Option<usize>,
+    /// What the events or the packets must contain to be listed.
+    pub search: String,
 }
 
 impl Cue {
@@ -212,6 +219,7 @@ impl<'a> Scene<'a> {
             arrows: self.arrows(cue, &subject),
             lens: None,
             timeline: None,
+            list: None,
             maps,
             figures: subject.figures,
             transcript: subject.transcript,

@@ -6,7 +6,7 @@
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::TimeFigure;
+use super::{ListFigure, TimeFigure};
 use crate::learn::player::ink::Ink;
 
 /// Positions along a bar or an arrow are fractions of this number.
@@ -35,9 +35,10 @@ pub(crate) struct StageFrame {
     pub mesh: Vec<MeshLink>,
     pub packets: Vec<ShownPacket>,
     pub arrows: Vec<Arrow>,
-    /// There is either a lens or a timeline.
+    /// There is at most one of the lens, the timeline and the list.
     pub lens: Option<SlotLens>,
     pub timeline: Option<TimeFigure>,
+    pub list: Option<ListFigure>,
     pub figures: Vec<Figure>,
     /// The latest commands with their replies, oldest first.
     pub transcript: Vec<ShownExchange>,

@@ -3,7 +3,7 @@
 
 use super::timeline::is_about_failover;
 use super::{AtRisk, Cue, Figure, FigureRow, Scene, ShownExchange, Situation, StageFrame};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 
 /// The subject and one other figure.
 pub(crate) const MAX_FIGURES: usize = 2;
@@ -31,7 +31,8 @@ impl Scene<'_> {
             });
         let transcript =
             if cue.packet.is_some() { Vec::new() } else { self.transcript(cue, has_figure) };
-        let is_open = cue.pointers.is_empty() && figures.is_empty();
+        let has_list = cue.figure != MainFigure::Failover;
+        let is_open = cue.pointers.is_empty() && figures.is_empty() && !has_list;
         if is_open && transcript.is_empty() {
             figures.extend(self.figure_of_situation(cue, at_risk));
         } else if is_open && !cue.is_lesson && self.is_write_latest() {
@@ -46,8 +47,12 @@ impl Scene<'_> {
         Subject { figures, transcript, links_of }
     }
 
-    /// Adds the timeline or the lens, unless the text of a lesson is about two other figures.
+    /// Adds the list, or else the timeline or the lens, unless the text of a lesson is about two other figures.
     pub(super) fn add_main_figure(&self, stage: &mut StageFrame, cue: &Cue) {
+        stage.list = self.list_figure(cue);
+        if stage.list.is_some() {
+            return;
+        }
         let is_about_time = cue.has(&Pointer::Writes) || cue.pointers.iter().any(is_about_failover);
         let others = stage.figures.len() + usize::from(!stage.transcript.is_empty());
         if !is_about_time && cue.is_lesson && others >= MAX_FIGURES {

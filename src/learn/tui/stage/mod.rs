@@ -14,6 +14,7 @@ mod header;
 mod invitation;
 mod layout;
 mod lens;
+mod list;
 mod map;
 mod notes;
 mod route;
