@@ -46,6 +46,9 @@ impl World {
         if matches!(action, Action::Cut { .. } | Action::Heal { .. }) {
             self.note_cuts();
         }
+        if matches!(action, Action::Slow { .. }) {
+            self.journal.delays.push((self.now, Arc::new(self.net.slow.clone())));
+        }
         self.note_all_stances();
     }
 

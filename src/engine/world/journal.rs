@@ -1,7 +1,7 @@
 //! The faults and commands that have been applied to the world, and for how long each was in force.
 //! Reports name faults from here. Nothing in a run depends on it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::World;
@@ -131,11 +131,16 @@ pub struct Miss {
     pub at: SimTime,
 }
 
+/// The extra latency of each slow link, by its sender and its receiver.
+pub type Delays = BTreeMap<(HostId, HostId), Dur>;
+
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
     /// In chronological order.
     pub entries: Vec<Entry>,
     pub misses: Vec<Miss>,
+    /// The slow links after each change, in chronological order. The trace does not have them.
+    pub delays: Vec<(SimTime, Arc<Delays>)>,
     last_useful_repair: Option<SimTime>,
     /// The numbers of the entries that are in force.
     open: Vec<usize>,

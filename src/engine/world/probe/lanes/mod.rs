@@ -75,6 +75,10 @@ pub struct Lane {
     /// The node's states, each with its start time.
     pub states: Vec<(SimTime, LaneState)>,
     pub marks: Vec<Mark>,
+    /// The events that have changed its process, its disk, its clock or its master.
+    pub changes: Vec<FactId>,
+    /// The address that it has last tried to replicate from.
+    master: Option<Addr>,
     /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is
     /// `Some(true)` for FAIL, `Some(false)` for PFAIL and `None` for neither.
     pub opinions: Vec<(SimTime, HostId, Option<bool>)>,

@@ -2,7 +2,7 @@
 
 use super::{Doubt, Lanes, Mark, MarkKind, pairs_starting_with};
 use crate::base::{Id, SimTime};
-use crate::redis::registry::Registry;
+use crate::redis::{Addr, registry::Registry};
 use crate::trace::sentinel::{Kind, SentinelEvent, SentinelNote, Watched};
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 use crate::world::NO_HOST;
@@ -10,11 +10,36 @@ use crate::world::probe::view::{Process, Role};
 
 impl Lanes {
     pub(super) fn read_fact(&mut self, id: FactId, e: &Event, names: &Registry) {
+        self.note_change(id, e);
         self.read_host_fact(id, e);
         self.read_replication_fact(id, e);
         self.read_cluster_fact(id, e, names);
         if let Fact::Sentinel(event) = &e.fact {
             self.read_sentinel_event(e.host, e.at, id, event);
+        }
+    }
+
+    fn note_change(&mut self, id: FactId, e: &Event) {
+        let Some(lane) = self.lanes.get_mut(e.host.index()) else { return };
+        let is_change = match &e.fact {
+            // A replica says this every second while its master is down.
+            Fact::ConnectingToMaster { ip, port, .. } => {
+                let master = Some(Addr { ip: *ip, port: *port });
+                std::mem::replace(&mut lane.master, master) != master
+            }
+            Fact::Started { .. } | Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } => {
+                lane.master = None;
+                true
+            }
+            Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Ready { .. } => true,
+            Fact::Paused | Fact::Resumed | Fact::Moved { .. } | Fact::Upgraded { .. } => true,
+            Fact::DiskFull | Fact::DiskFreed | Fact::DiskSlowed { .. } => true,
+            Fact::ErrorSet { .. } | Fact::ErrorUnset { .. } | Fact::ClockJumped { .. } => true,
+            Fact::Sentinel(news) => matches!(news.event, Kind::Tilt | Kind::TiltOver),
+            _ => false,
+        };
+        if is_change {
+            lane.changes.push(id);
         }
     }
 
