@@ -2,7 +2,9 @@
 //!
 //! - [`transcript`] lists the replies to the lines of `scenario::console`, and `pending` decides
 //!   whether time must run for a command.
-//! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - A `branch` is a run that is being played. `branches` keeps the unmodified run beside the
+//!   changed ones, and `comparison` plays two runs on one clock.
+//! - [`accounts`] counts writes, outages and takeovers.
 //! - `service_cache` keeps the account of the service between frames.
 //! - `protection` finds out whether each shard would survive its master.
 //! - `last_action` finds the latest command or fault, and what has changed since.
@@ -19,8 +21,10 @@
 pub mod accounts;
 pub(crate) mod adviser;
 pub mod answers;
+pub(crate) mod branch;
 pub(crate) mod branches;
 pub(crate) mod coach;
+pub(crate) mod comparison;
 pub(crate) mod connection;
 pub(crate) mod failovers;
 pub(crate) mod ink;

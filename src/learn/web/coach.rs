@@ -8,7 +8,7 @@ use engine::base::{Error, SimTime};
 
 impl Session {
     pub(super) fn ask_coach(&mut self, t: SimTime, line: &str) -> Result<Value, Error> {
-        let branch = &mut self.branches[self.current];
+        let branch = self.branches.current_mut();
         branch.prepare(t);
         Ok(match self.coach.run_line(line, branch.watched_run(), Some(&self.scenario.source))? {
             CoachReply::ShowMenu => json!({"menu": true}),
@@ -43,7 +43,7 @@ impl Session {
 
     /// Returns the coach's part of a frame, for the moment that the branch has been prepared for.
     pub(super) fn coach_frame(&mut self) -> Value {
-        let news = self.coach.watch(self.branches[self.current].watched_run());
+        let news = self.coach.watch(self.branches.current().watched_run());
         json!({
             "news": news.as_ref().map(|news| news.get(self.lang)),
             "score": self.coach.score(),

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::branch::Branch;
 use super::{Session, lesson};
+use crate::learn::player::branch::Branch;
 use crate::learn::player::path;
 use crate::scenario;
 use crate::scenario::console::steps;
@@ -22,7 +22,7 @@ impl Session {
             "model": MODEL,
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
-            "cluster": self.branches[0].is_cluster(),
+            "cluster": self.branch().is_cluster(),
             "sentinels": self.plan.has_sentinels(),
             "nodes": self.plan.nodes.iter().map(|node| &node.name).collect::<Vec<_>>(),
             "clients": self.plan.clients.iter().map(|client| &client.name).collect::<Vec<_>>(),
@@ -33,8 +33,8 @@ impl Session {
             "teaches": self.path.is_some(),
             "exercise": self.is_exercise(),
             "blind": self.is_blind(),
-            "branches": self.branches.iter().map(|it| origin(it, self.lang)).collect::<Value>(),
-            "current": self.current,
+            "branches": self.branches.all().iter().map(|it| origin(it, self.lang)).collect::<Value>(),
+            "current": self.branches.index(),
             "actions": action_lines(self.branch()),
         });
         if self.scenario.lesson.as_ref().is_some_and(|lesson| lesson.draws_incident()) {

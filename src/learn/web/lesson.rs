@@ -4,11 +4,12 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Session, branch::Branch, misuse};
+use super::{Session, misuse};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun,
 };
+use crate::learn::player::{branch::Branch, branches::Branches};
 use crate::scenario::lesson::{Picture, shown::SPEEDS};
 use crate::scenario::{Lesson, library};
 use engine::base::{Dur, Error, Lang, SimTime};
@@ -134,7 +135,7 @@ impl Session {
         } else {
             let input =
                 LessonInput::deserialize(input).map_err(|error| misuse(&error.to_string()))?;
-            path.press(input, attempt(&self.branches[self.current], t));
+            path.press(input, attempt(self.branches.current(), t));
         }
         finish_dial_work(path);
         self.is_key_moment = false;
@@ -152,8 +153,7 @@ impl Session {
         if is_new_run {
             (self.plan, self.end) = path.plan();
             self.run = clock.run;
-            self.branches = vec![Branch::new(&self.plan, self.seed)];
-            self.current = 0;
+            self.branches = Branches::new(Branch::new(&self.plan, self.seed));
         }
         self.end = self.end.max(clock.to);
         Ok(PathChange { has_moved, is_new_run })

@@ -5,7 +5,6 @@
 //! requests and replies. They reach the session through a `Tab`, which lives in WebAssembly
 //! (`wasm`) or in the program (`browser`). [`page`] exports a run as a page that needs no engine.
 
-mod branch;
 mod buttons;
 mod coach;
 mod frame;
@@ -32,8 +31,9 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use self::branch::Branch;
 use crate::learn::player::adviser::Consultation;
+use crate::learn::player::branch::Branch;
+use crate::learn::player::branches::Branches;
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::PromptConnection;
 use crate::learn::player::path::{self, LessonPath};
@@ -56,9 +56,7 @@ pub struct Session {
     is_key_moment: bool,
     /// The length of the run, measured from the formation of the deployment.
     end: Dur,
-    branches: Vec<Branch>,
-    /// The index of the branch that the page shows.
-    current: usize,
+    branches: Branches,
     /// The advice that the page shows for the current branch.
     consultation: Option<Consultation>,
     connection: PromptConnection,
@@ -84,7 +82,7 @@ impl Session {
         let plan = Arc::clone(&scenario.plan);
         let end = scenario.script.end;
         let seed = seed.unwrap_or(scenario.seed);
-        let branches = vec![Branch::new(&plan, seed)];
+        let branches = Branches::new(Branch::new(&plan, seed));
         Session {
             coach: Coach::new(&scenario.source),
             own_run: None,
@@ -97,7 +95,6 @@ impl Session {
             is_key_moment: false,
             end,
             branches,
-            current: 0,
             consultation: None,
             connection: PromptConnection::default(),
         }
@@ -113,11 +110,11 @@ impl Session {
     }
 
     fn branch(&self) -> &Branch {
-        &self.branches[self.current]
+        self.branches.current()
     }
 
     fn branch_mut(&mut self) -> &mut Branch {
-        &mut self.branches[self.current]
+        self.branches.current_mut()
     }
 
     fn end_time(&self) -> SimTime {

@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
-use crate::learn::player::branches;
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::{PromptConnection, running_node};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
@@ -47,7 +46,7 @@ impl Session {
         self.scenario = launch::with_nodes(&self.scenario.source, &nodes, line)?;
         self.plan = Arc::clone(&self.scenario.plan);
         self.consultation = None;
-        for branch in &mut self.branches {
+        for branch in self.branches.all_mut() {
             branch.add_nodes(&self.plan);
         }
         Ok(Some(first.greeting(&self.plan, self.lang)))
@@ -63,7 +62,7 @@ impl Session {
             return self.ask_coach(t, line);
         }
         if line.trim() == "clear" {
-            self.connection.clear(self.branches[self.current].seek(t));
+            self.connection.clear(self.branches.current_mut().seek(t));
             return Ok(json!({"print": ""}));
         }
         if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
@@ -75,7 +74,7 @@ impl Session {
             return Ok(json!({"print": greeting, "select": connection.node}));
         }
         let node = self.prompt_node(selected);
-        let world = self.branches[self.current].current_timeline().world();
+        let world = self.branches.current().current_timeline().world();
         match self.connection.parse(line, world, node)? {
             Request::Do(actions) => self.run_actions(t, actions),
             Request::GoTo(time) => Ok(json!({"go": console::parse_time(&time)?})),
@@ -124,7 +123,7 @@ impl Session {
     /// Rehearses remedies from time `t`. The frames from then on have the advice.
     fn advise(&mut self, t: SimTime) -> Result<Value, Error> {
         let is_lesson = self.path.is_some();
-        let timeline = self.branches[self.current].seek(t);
+        let timeline = self.branches.current_mut().seek(t);
         let question = AdviceQuestion::new(timeline, is_lesson).map_err(Error::new)?;
         if !self.consultation.as_ref().is_some_and(|known| known.is_for(timeline)) {
             self.consultation = question.rehearse(&OneByOne);
@@ -134,7 +133,7 @@ impl Session {
 
     /// Brings the advice up to the time of the last seek.
     pub(super) fn follow_advice(&mut self) {
-        adviser::follow(&mut self.consultation, self.branches[self.current].current_timeline());
+        adviser::follow(&mut self.consultation, self.branches.current().current_timeline());
     }
 
     /// Applies the actions that have an effect, and runs until they have finished.
@@ -154,44 +153,21 @@ impl Session {
         let done = branch.finish_command(limit, consultation);
         let done = branch.relative(done);
         self.end = self.end.max(Dur(done as u64));
-        let redirected_to =
-            self.connection.take_redirection(self.branches[self.current].timeline());
+        let redirected_to = self.connection.take_redirection(self.branches.current().timeline());
         Ok(json!({"info": self.info(), "done": done, "select": redirected_to}))
     }
 
-    /// Applies actions at time `t`, in a new branch if one is needed. See
-    /// [`branches::needs_new_branch`].
+    /// Applies actions at time `t`, in a new branch if one is needed.
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), Error> {
-        let branch = self.branch();
-        if !branch.is_formed() {
+        if !self.branch().is_formed() {
             return Err(error!("Wait until the cluster is formed.", "请等集群组建完成。"));
         }
-        if branches::needs_new_branch(branch.timeline(), t, &actions) {
-            self.fork(t);
-        }
-        let branch = self.branch_mut();
-        branch.act(t, actions);
+        self.branches.act(t, actions);
+        let branch = self.branch();
         let end = branch.simulated_to().since(branch.formed_at()) + TIME_AFTER_ACTION;
         let timeout = detection_ms(&self.plan);
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
         Ok(())
-    }
-
-    /// Continues in a new branch that diverges at `t`.
-    fn fork(&mut self, t: SimTime) {
-        let mut new = self.branch().fork(t);
-        new.parent = Some(self.current);
-        let Some(dropped) = branches::add(&mut self.branches, &mut self.current, new) else {
-            return;
-        };
-        // An old branch has made room, so the indices after it have moved down.
-        for branch in &mut self.branches {
-            branch.parent = match branch.parent {
-                Some(parent) if parent == dropped => None,
-                Some(parent) if parent > dropped => Some(parent - 1),
-                parent => parent,
-            };
-        }
     }
 }
 

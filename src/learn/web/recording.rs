@@ -4,9 +4,9 @@ use serde_json::{Map, Value, json};
 
 use super::{
     Session,
-    branch::Branch,
     frame::{PagePace, ViewOptions},
 };
+use crate::learn::player::branch::Branch;
 use crate::learn::player::stage::StageFrame;
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;

@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use super::frame::ViewOptions;
-use super::{Session, branch::Branch, misuse};
+use super::{Session, misuse};
+use crate::learn::player::branch::Branch;
 use crate::learn::player::{coach::Coach, speed::Speed};
 use crate::scenario::console::save::{Run, text_of};
 use crate::scenario::{self, console};
@@ -74,7 +75,7 @@ impl Session {
     fn switch_branch(&mut self, index: usize) -> Value {
         self.coach.close_review();
         self.consultation = None;
-        self.current = index.min(self.branches.len() - 1);
+        self.branches.switch_to(index);
         self.info()
     }
 
@@ -89,11 +90,11 @@ impl Session {
         let done = branch.is_simulated_to(end);
         let is_ready = |branch: &Branch| branch.is_simulated_to(end) && branch.is_counted();
         if is_ready(branch)
-            && let Some(other) = self.branches.iter_mut().find(|branch| !is_ready(branch))
+            && let Some(other) = self.branches.all_mut().iter_mut().find(|branch| !is_ready(branch))
         {
             other.work(end, events)?;
         }
-        let counted = self.branches.iter().all(is_ready);
+        let counted = self.branches.all().iter().all(is_ready);
         Ok(json!({"formed": formed, "known": known, "done": done, "counted": counted}))
     }
 

@@ -110,22 +110,49 @@ impl Run {
         patience: Dur,
     ) -> Dur {
         let Some(formed) = self.world.formed_at else { return Dur::ZERO };
-        let mut end = script.over().max(self.world.now().since(formed));
-        self.advance(script, end);
+        let mut ending = Ending::new(script.over(), patience);
+        ending.end = ending.end.max(self.world.now().since(formed));
+        self.advance(script, ending.end);
         if length == RunLength::UntilRecovered {
-            // Each routine has limits of its own.
-            while end < MAX_RUN_TIME && has_unfinished_routine(&self.world) && !self.is_stopped() {
-                end += POLL;
-                self.advance(script, end);
-            }
-            let last_step = if self.world.routines.all.is_empty() { script.over() } else { end };
-            let limit = (last_step + patience).min(MAX_RUN_TIME);
-            while end < limit && !self.is_stopped() && !is_at_end(&self.world) {
-                end = (end + POLL).min(limit);
-                self.advance(script, end);
+            while !self.is_stopped() && ending.postpone(&self.world) {
+                self.advance(script, ending.end);
             }
         }
-        end
+        ending.end
+    }
+}
+
+/// Finds the end of a run that waits for recovery. Times count from the formation.
+#[derive(Clone, Copy, Debug)]
+pub struct Ending {
+    /// When the run ends, unless that is postponed.
+    pub end: Dur,
+    script_over: Dur,
+    patience: Dur,
+    /// The latest end, which is known once all routines have finished.
+    limit: Option<Dur>,
+}
+
+impl Ending {
+    pub fn new(script_over: Dur, patience: Dur) -> Ending {
+        Ending { end: script_over, script_over, patience, limit: None }
+    }
+
+    /// Looks at the world at [`Ending::end`], and moves that end a little if the run must go on.
+    /// Returns whether it must.
+    pub fn postpone(&mut self, w: &World) -> bool {
+        // Each routine has limits of its own.
+        if self.limit.is_none() && self.end < MAX_RUN_TIME && has_unfinished_routine(w) {
+            self.end += POLL;
+            return true;
+        }
+        let last_step = if w.routines.all.is_empty() { self.script_over } else { self.end };
+        let limit = *self.limit.get_or_insert((last_step + self.patience).min(MAX_RUN_TIME));
+        if self.end >= limit || is_at_end(w) {
+            return false;
+        }
+        self.end = (self.end + POLL).min(limit);
+        true
     }
 }
 

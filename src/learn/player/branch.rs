@@ -1,5 +1,5 @@
-//! A branch of a run. It is simulated to the end in the background, and the user can seek to any
-//! time in the meantime.
+//! A run that is being played, with everything that the stage reads of it. It can be simulated to
+//! the end in the background, and the user can seek to any time in the meantime.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ const COUNT_AHEAD: Dur = Dur::secs(2);
 const COMMAND_STEP: Dur = Dur::ms(1);
 const CHECK_PERIOD: Dur = Dur::ms(20);
 
-pub struct Branch {
+pub(crate) struct Branch {
     /// The name that the user has given the branch.
     pub name: Option<String>,
     /// When the branch diverged from its parent.
