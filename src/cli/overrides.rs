@@ -5,9 +5,7 @@ use std::{path::Path, sync::Arc};
 use super::{options::parse_version, stored_trial};
 use crate::lab::experiment::{SCENARIO, run_length};
 use crate::lab::store;
-use crate::scenario::{
-    self, Directives, Scenario, Source, vary::Setting, vary::varied_text, vary::vary,
-};
+use crate::scenario::{self, Directives, Scenario, Source, vary::Setting, vary::vary};
 use crate::support::files::shell_quote;
 use engine::base::{Error, tr};
 use engine::check::recovery::RunLength;
@@ -61,7 +59,7 @@ impl Overrides {
         }
         // An error then names the settings, instead of only a line that the user did not write.
         vary(&source, &settings, directives)?;
-        source.text = varied_text(&source, &settings, directives)?;
+        source = source.varied(&settings, directives)?;
         if scenario::library::has(&source.shown) {
             // The text is not the built-in one any more.
             source.shown.clone_from(&source.name);

@@ -43,7 +43,7 @@ pub(super) fn load(
     for setting in own.iter_mut().filter(|setting| setting.key == VERSION_OPTION) {
         setting.key = "version".into();
     }
-    source.text = varied_text(&source, &own, directives)?;
+    source = source.varied(&own, directives)?;
     source.text = with_key(&self_contained(&source, directives)?, "seed", &seed.to_string());
     source.shown = dir.display().to_string();
 

@@ -110,7 +110,7 @@ impl Provenance {
         // The configuration files of a built-in scenario are next to it in the library.
         let path = library::find(&shown).filter(is_built_in).unwrap_or_else(|| shown.clone());
         let dir = Path::new(&path).parent().unwrap_or(Path::new("")).into();
-        Source { name, shown, text, dir, secrets: self.secrets.clone() }
+        Source { name, shown, text, dir, secrets: self.secrets.clone(), settings: Vec::new() }
     }
 
     /// Returns whether the scenario's configuration files are included. Format 1 folders record

@@ -22,6 +22,8 @@ pub struct Source {
     pub dir: PathBuf,
     /// What has become of the secrets in `text`. Its files, settings and typed commands follow.
     pub(crate) secrets: Secrets,
+    /// The settings that have changed `text` since it was read, with stand-ins for secrets.
+    pub(crate) settings: Vec<String>,
 }
 
 impl Source {
@@ -33,6 +35,7 @@ impl Source {
             text,
             dir: dir.into(),
             secrets: Secrets::Kept,
+            settings: Vec::new(),
         }
     }
 
@@ -63,6 +66,7 @@ impl Source {
             text,
             dir: self.dir.clone(),
             secrets: self.secrets.clone(),
+            settings: self.settings.clone(),
         }
     }
 }

@@ -119,6 +119,8 @@ pub struct Scenario {
     /// The file as it was read, without later settings. It may have been a pipe, so never read it
     /// again.
     pub source: Source,
+    /// The settings in which it differs from its file, as `KEY=VALUE`.
+    pub settings: Vec<String>,
 }
 
 /// A question put to the reader at a given point in the run.

@@ -19,6 +19,14 @@ pub fn is_landmark(fact: &Fact) -> bool {
         )
 }
 
+/// Whether an event is a fault or its end, or changes who is the master.
+pub(super) fn is_turning_point(fact: &Fact) -> bool {
+    is_fault(fact)
+        || is_election(fact)
+        || matches!(fact, Fact::Resumed | Fact::LinkHealed { .. } | Fact::Reconfigured { .. })
+        || is_sentinel_event(fact, &[Sentinel::Tilt, Sentinel::TiltOver])
+}
+
 fn is_fault(fact: &Fact) -> bool {
     matches!(
         fact,

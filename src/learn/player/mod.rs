@@ -11,7 +11,9 @@
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `coach` has the challenges of the sandboxes, and finds out what would have helped in a run.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
-//! - `landmarks` are the events that matter most, and `narration` ends a scenario's lines by them.
+//! - `landmarks` are the events that matter most, and `moments` the times that Enter goes to.
+//! - `outline` says how a scenario has been changed, `narration` shows its lines and questions, and
+//!   `run_bar` the whole run.
 //! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
@@ -30,11 +32,14 @@ pub(crate) mod failovers;
 pub(crate) mod ink;
 pub(crate) mod landmarks;
 mod last_action;
+mod moments;
 pub(crate) mod narration;
+pub(crate) mod outline;
 pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
 pub(crate) mod protection;
+pub(crate) mod run_bar;
 mod service_cache;
 pub(crate) mod speed;
 pub(crate) mod stage;

@@ -1,19 +1,76 @@
-//! The scenario's own captions, and when each of them ends.
+//! The scenario's own words: its narration and its questions.
 
-use super::accounts::Accounts;
 use super::landmarks::is_landmark;
-use engine::base::{Dur, SimTime};
+use super::stage::{Guide, RunMoment, Scene, Span};
+use super::{ink::Ink, outline::Outline};
+use crate::scenario::lesson::text::reading_time;
+use engine::base::{Dur, SimTime, tr};
 use engine::service::Account;
 use engine::trace::{Fact, sentinel::Kind};
-use engine::world::time_travel::Timeline;
+use engine::world::plan::Action;
 
 /// A line often announces what its own step does, so it outlasts the changes of this time.
 const MIN_STAY: Dur = Dur::secs(2);
 
+impl<'a> RunMoment<'a> {
+    /// Returns the scenario's latest line, until it has been read or the deployment has changed.
+    pub fn narration(self, outline: &Outline) -> Option<&'a str> {
+        let now = self.timeline.now();
+        if !outline.is_as_written(self.timeline, now) {
+            return None;
+        }
+        let world = self.timeline.world();
+        let lines = world.step_times().filter_map(|(at, step)| match &step.action {
+            Action::Say { text } if at <= now => Some((at, text)),
+            _ => None,
+        });
+        let (at, text) = lines.max_by_key(|(at, _)| *at)?;
+        let text = world.plan.text_in(text, self.lang);
+        let age = now.since(at);
+        let is_shown = age < MIN_STAY || age < reading_time(text) && !self.has_changed_since(at);
+        is_shown.then_some(text)
+    }
+
+    fn has_changed_since(self, time: SimTime) -> bool {
+        let events = self.timeline.world().trace.events.iter().rev();
+        let mut later = events.take_while(|event| event.at > time);
+        let (_, account) = self.accounts.service(self.timeline);
+        later.any(|event| is_change(&event.fact)) || last_change(&account) > Some(time)
+    }
+
+    /// Returns the question that the run has paused at, with its choices or with its answer.
+    pub fn question(self, outline: &Outline) -> Option<Vec<Span>> {
+        let now = self.timeline.now();
+        let questions = outline.questions(self.timeline);
+        let timed = questions.iter().find(|it| (it.asked..=it.answered).contains(&now))?;
+        let plan = &self.timeline.world().plan;
+        let question = Span::new(plan.text_in(&timed.question.question, self.lang), Ink::Voice);
+        let mut lines = vec![question];
+        if now == timed.answered {
+            lines.push(Span::new(plan.text_in(&timed.question.answer, self.lang), Ink::Text));
+            return Some(lines);
+        }
+        for (index, choice) in timed.question.choices.iter().enumerate() {
+            lines.push(Span::new(format!("{}. {choice}", index + 1), Ink::Text));
+        }
+        let hint = tr!(self.lang, "Press Enter for the answer.", "按 Enter 查看答案。");
+        lines.push(Span::new(hint, Ink::Faint));
+        Some(lines)
+    }
+
+    /// Returns the caption: the scenario's question, or else the sentences of [`Scene::guide`].
+    pub fn caption(self, scene: &Scene<'_>, outline: &Outline, eyes: Option<usize>) -> Guide {
+        match self.question(outline) {
+            Some(sentences) if eyes.is_none() => Guide { sentences, is_introduction: false },
+            _ => scene.guide(self.narration(outline), eyes),
+        }
+    }
+}
+
 /// Returns the latest line and its time, unless the deployment has changed since.
 pub(crate) fn current<'a>(
-    timeline: &'a Timeline,
-    accounts: &Accounts,
+    timeline: &'a engine::world::time_travel::Timeline,
+    accounts: &super::accounts::Accounts,
 ) -> Option<(SimTime, &'a str)> {
     let record = timeline.record();
     let past = &record[..record.partition_point(|event| event.at <= timeline.now())];
@@ -34,7 +91,7 @@ pub(crate) fn current<'a>(
 
 fn is_change(fact: &Fact) -> bool {
     match fact {
-        Fact::Pfail { .. } => true,
+        Fact::Pfail { .. } | Fact::Reconfigured { .. } => true,
         Fact::Sentinel(told) if told.event == Kind::Sdown => true,
         _ => is_landmark(fact),
     }

@@ -216,6 +216,7 @@ impl Lower {
         let Timeline { expectations, questions, .. } = std::mem::take(&mut self.timeline);
         let mut scenario = Scenario {
             source: self.input.source.clone(),
+            settings: self.input.source.settings.clone(),
             ignored_directives: std::mem::take(&mut self.ignored_directives),
             name: name.to_string(),
             title,

@@ -162,6 +162,8 @@ impl Lower {
         let question = self.require(&table.question, ask.span(), "question = \"...\"").cloned();
         let answer = self.require(&table.answer, ask.span(), "answer = \"...\"").cloned();
         if let (Some(question), Some(answer)) = (question, answer) {
+            let question = self.translatable(&question, "question");
+            let answer = self.translatable(&answer, "answer");
             self.timeline.questions.push(Question {
                 at,
                 question,

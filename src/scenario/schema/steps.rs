@@ -12,7 +12,7 @@ table! {
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
     at: Option<Spanned<Time>> = TIME, "required without `after`, otherwise the previous step's time", "The time, counted from the moment the cluster is formed.";
     after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
-    say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader, shown until the deployment changes, but for at least 2 s. Like `title`, one text or one per language.";
+    say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader, shown for the time that it takes to read, or until the deployment changes. The player leaves it out with another seed, a changed setting or after your own action. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
     r#for: Option<Spanned<Time>> = TIME, "none",
         "After this time the fault ends: nodes start or resume, links heal, and disks recover, unless another fault still affects them.";
@@ -159,9 +159,9 @@ table! {
 }
 
 table! {
-    Ask = "ask", "Shown when the run reaches the step.";
-    question: Option<String> = "text", "required", "The question.";
-    answer: Option<String> = "text", "required", "The answer.";
+    Ask = "ask", "The player pauses at the step and asks. Enter shows the answer.";
+    question: Option<Spanned<Translatable>> = TRANSLATABLE, "required", "The question.";
+    answer: Option<Spanned<Translatable>> = TRANSLATABLE, "required", "The answer.";
     choices: Vec<String> = "list of texts", "none", "Answers to choose from.";
 }
 

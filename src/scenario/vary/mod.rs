@@ -92,6 +92,21 @@ impl Setting {
     }
 }
 
+impl Source {
+    /// Returns the source with `settings` applied to its text.
+    pub(crate) fn varied(
+        &self,
+        settings: &[Setting],
+        directives: Directives,
+    ) -> Result<Source, Error> {
+        let mut varied = self.with_text(varied_text(self, settings, directives)?);
+        for setting in settings {
+            varied.settings.push(self.secrets.in_setting(setting).with_unit().to_string());
+        }
+        Ok(varied)
+    }
+}
+
 /// Reads a scenario with `settings` applied. They do not change the text of its source.
 pub fn vary(
     source: &Source,
@@ -101,7 +116,7 @@ pub fn vary(
     if settings.is_empty() {
         return Ok(lower::scenario(source, directives)?);
     }
-    let changed = source.with_text(varied_text(source, settings, directives)?);
+    let changed = source.varied(settings, directives)?;
     let mut varied = lower::scenario(&changed, directives).map_err(|errors| {
         let Some(first) = errors.problems.first() else { return errors.error() };
         // If the file has this problem without the settings, report it with the file's own line

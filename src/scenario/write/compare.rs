@@ -13,6 +13,7 @@ pub(super) fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {
     let Scenario {
         name: _,
         source: _,
+        settings: _,
         title,
         teaches,
         seed,

@@ -34,8 +34,8 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
         }
         for q in scenario.questions.iter().filter(|q| q.at == at) {
             begin_table(out, at);
-            put(out, "ask.question", quoted(&q.question));
-            put(out, "ask.answer", quoted(&q.answer));
+            put(out, "ask.question", translatable(&scenario.plan, &q.question));
+            put(out, "ask.answer", translatable(&scenario.plan, &q.answer));
             put_if(out, !q.choices.is_empty(), "ask.choices", list(&q.choices));
         }
     }

@@ -18,6 +18,7 @@ mod list;
 mod map;
 mod notes;
 mod route;
+mod run_bar;
 mod table;
 mod timeline;
 mod transcript;

@@ -126,6 +126,7 @@ pub(crate) fn scenario(plan: Plan, end: Dur) -> Scenario {
         lesson: None,
         ignored_directives: Vec::new(),
         source: Default::default(),
+        settings: Vec::new(),
     }
 }
 

@@ -1,0 +1,90 @@
+//! What the player knows about a scenario besides its plan: how it has been changed, and what it
+//! asks the reader.
+
+use super::ink::Ink;
+use super::stage::Span;
+use crate::scenario::console::steps;
+use crate::scenario::{Question, Scenario};
+use engine::base::{Dur, Lang, SimTime, tr};
+use engine::world::{plan::Plan, time_travel::Timeline};
+
+/// An answer follows its question by this time, so that the clock alone says which one is shown.
+const ANSWER_DELAY: Dur = Dur::us(1);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Outline {
+    /// Whether nothing happens unless the user acts. Such a run has no end.
+    pub is_sandbox: bool,
+    /// The seed of the run that the narration and the questions describe.
+    written_seed: u64,
+    settings: Vec<String>,
+    questions: Vec<Question>,
+}
+
+impl Outline {
+    pub fn of(scenario: &Scenario) -> Outline {
+        Outline {
+            settings: scenario.settings.clone(),
+            questions: scenario.questions.clone(),
+            ..Outline::of_plan(&scenario.plan, scenario.seed)
+        }
+    }
+
+    pub fn of_plan(plan: &Plan, seed: u64) -> Outline {
+        Outline {
+            is_sandbox: plan.steps.is_empty(),
+            written_seed: seed,
+            settings: Vec::new(),
+            questions: Vec::new(),
+        }
+    }
+
+    /// Returns the seed and the changed settings, for the header. A sandbox omits its usual seed.
+    pub fn changes(&self, seed: u64, lang: Lang) -> Vec<Span> {
+        let mut spans = Vec::new();
+        let is_own_seed = seed == self.written_seed;
+        if !self.is_sandbox || !is_own_seed {
+            let ink = if is_own_seed { Ink::Faint } else { Ink::Accent };
+            spans.push(Span::new(tr!(lang, "seed {seed}", "种子 {seed}"), ink));
+        }
+        for setting in &self.settings {
+            spans.push(Span::new(setting, Ink::Accent));
+        }
+        spans
+    }
+
+    /// Whether the run up to `time` is the one that the scenario's author described.
+    pub fn is_as_written(&self, timeline: &Timeline, time: SimTime) -> bool {
+        let mut earlier = timeline.actions().iter().take_while(|(at, _)| *at <= time);
+        self.settings.is_empty()
+            && timeline.world().seed == self.written_seed
+            && !earlier.any(|(_, action)| steps::changes(action))
+    }
+
+    /// Returns the questions about this run, each with the time at which it is asked and the time
+    /// at which it is answered.
+    pub fn questions(&self, timeline: &Timeline) -> Vec<TimedQuestion<'_>> {
+        let Some(formed) = timeline.formed_at() else { return Vec::new() };
+        let mut timed: Vec<TimedQuestion<'_>> = Vec::new();
+        for question in &self.questions {
+            let free = timed.last().map_or(formed, |last| last.answered + ANSWER_DELAY);
+            let asked = free.max(formed + question.at);
+            if self.is_as_written(timeline, asked) {
+                timed.push(TimedQuestion { question, asked, answered: asked + ANSWER_DELAY });
+            }
+        }
+        timed
+    }
+
+    /// Returns the first question or answer after `time`. Playback pauses there.
+    pub fn next_pause(&self, timeline: &Timeline, time: SimTime) -> Option<SimTime> {
+        let questions = self.questions(timeline);
+        questions.iter().flat_map(|it| [it.asked, it.answered]).find(|at| *at > time)
+    }
+}
+
+pub(crate) struct TimedQuestion<'a> {
+    pub question: &'a Question,
+    pub asked: SimTime,
+    pub answered: SimTime,
+}
