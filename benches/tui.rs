@@ -1,7 +1,7 @@
 //! How long a frame takes, a turn of a lesson's dial, and going to another moment of a long run.
 //!
-//! `cargo bench --bench tui` fails if a floor is missed. The floors: a frame of the stage or of any
-//! panel under 4 ms for six nodes and under 16 ms for a hundred, at every size; a slice of the work
+//! `cargo bench --bench tui` fails if a floor is missed. The floors: a frame of the stage with any
+//! figure under 4 ms for six nodes and under 16 ms for a hundred, at every size; a slice of the work
 //! on protection under 4 ms; a turn of a dial under 200 ms; a seek in ten minutes of six nodes with
 //! a client under 16 ms at the median and 50 ms at worst; less than 256 MiB of memory for that run.
 //!
@@ -17,8 +17,6 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{Event, KeyCode};
 use slotscope::internal::scenario::library;
-use slotscope::internal::tui::Home;
-use slotscope::internal::tui::Panel;
 use slotscope::internal::tui::{LessonPlayer, Stage};
 use slotscope::internal::tui::{Msg, update, view};
 use slotscope::scenario;
@@ -60,7 +58,6 @@ fn model(scenario: &Scenario) -> Model {
         Theme::new(Depth::True),
         (120, 40),
     );
-    m.show_stage(false);
     settle(&mut m);
     m
 }
@@ -69,7 +66,7 @@ fn model(scenario: &Scenario) -> Model {
 const MOMENTS: u64 = 8;
 const ROUNDS: usize = 7;
 
-/// The median and the longest of the pictures of a panel at a size, each at its shortest.
+/// The median and the longest of the pictures of a figure at a size, each at its shortest.
 fn frame_times(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     m.size = size;
     let mut terminal =
@@ -94,33 +91,11 @@ fn frame_times(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     (best[best.len() / 2], best[best.len() - 1])
 }
 
-/// How long it takes until the packets around a moment are known, after everything else is: median
-/// and longest. The screen is drawn meanwhile.
-fn packet_search_times(m: &mut Model) -> (Duration, Duration) {
-    let from = m.timeline().formed_at().expect("formed");
-    let span = m.end().0;
-    let mut times: Vec<Duration> = Vec::new();
-    for i in 0..50 {
-        m.show_panel(Panel::Events);
-        m.seek(from + Dur((span - from.0) * (i * 37 % 50) / 50));
-        settle(m);
-        m.show_panel(Panel::Packets);
-        let begun = Instant::now();
-        while m.is_working() {
-            update(m, Msg::Work(500));
-        }
-        times.push(begun.elapsed());
-        assert!(m.has_packets());
-    }
-    times.sort_unstable();
-    (times[times.len() / 2], times[times.len() - 1])
-}
-
 fn ms(d: Duration) -> String {
     format!("{:.2}", d.as_secs_f64() * 1e3)
 }
 
-/// A row for each panel: median and longest at each size.
+/// A row for each figure: median and longest at each size.
 fn check_frames(name: &str, scenario: &Scenario, floor: Duration) -> bool {
     let mut m = model(scenario);
     m.seek(m.end());
@@ -128,7 +103,7 @@ fn check_frames(name: &str, scenario: &Scenario, floor: Duration) -> bool {
     println!("\npictures of {name}, ms: median / longest; floor {} ms", floor.as_millis());
     let heads: Vec<String> =
         SIZES.iter().map(|(w, h)| format!("{:>15}", format!("{w}x{h}"))).collect();
-    println!("{:<10}{}", "panel", heads.concat());
+    println!("{:<10}{}", "figure", heads.concat());
     let mut worst = Duration::ZERO;
     let mut row = |name: &str, m: &mut Model| {
         let mut row = format!("{name:<10}");
@@ -139,17 +114,10 @@ fn check_frames(name: &str, scenario: &Scenario, floor: Duration) -> bool {
         }
         println!("{row}");
     };
-    row("stage", &mut Home::new(model(scenario), &[]).model);
-    for panel in Panel::of(&m) {
-        m.show_panel(panel);
-        row(panel.name(), &mut m);
+    for figure in m.figures() {
+        m.show_figure(figure);
+        row(figure.name().en, &mut m);
     }
-    let (median, longest) = packet_search_times(&mut m);
-    println!(
-        "packets around a moment are found in {} / {} ms, in slices between pictures",
-        ms(median),
-        ms(longest)
-    );
     verdict(&format!("longest picture of {name}"), &format!("{} ms", ms(worst)), worst < floor)
 }
 
@@ -170,7 +138,6 @@ fn press(player: &mut LessonPlayer, key: KeyCode) -> Duration {
 fn frame(player: &mut LessonPlayer) -> Duration {
     let (width, height) = LESSON_SIZE;
     let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("in memory");
-    player.model.show_panel(Panel::Events);
     let begun = Instant::now();
     player.update(Msg::Present);
     terminal.draw(|frame| player.draw(frame)).expect("in memory");

@@ -114,19 +114,18 @@ pub mod scenario {
 
 pub mod tui {
     pub use crate::learn::tui::cast::{Recording, record};
-    pub use crate::learn::tui::keys::{Group, KEYMAP, LINE_KEYS, LineKey};
+    pub use crate::learn::tui::keys::{Group, KEYMAP};
     pub use crate::learn::tui::lesson::{
         LessonPlayer, Stage,
         progress::{Mark, Progress, keep},
         wrap::width,
     };
-    pub use crate::learn::tui::model::{Details, Overlay, Row, merged};
     pub use crate::learn::tui::session::{AnyScreen, Session};
     pub use crate::learn::tui::{
-        Msg, home::Home, layout::areas, library::Library, panel::Panel, press, show,
-        theme::Palette, update, view,
+        Msg, home::Home, library::Library, press, show, theme::Palette, update, view,
     };
     pub use crate::scenario::console::steps::line;
+    pub use crate::scenario::lesson::main_figure::MainFigure;
 }
 
 pub mod web {

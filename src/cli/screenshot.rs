@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::learn::tui::cast::settle;
 use crate::learn::tui::theme::Theme;
-use crate::learn::tui::{self, Model, layout, text};
+use crate::learn::tui::{self, Model, SMALLEST, text};
 use crate::scenario::Scenario;
 use engine::base::{Error, SimTime, error};
 
@@ -15,14 +15,23 @@ pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16
     Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
 }
 
-/// Presses keys as shortcuts. The prompt appears only afterwards, so that it takes none of them.
-pub(super) fn press_keys(model: &mut Model, keys: &str) {
-    model.show_prompt(false);
+/// Presses the keys of `--keys`. Text must end with a newline, because it is a command.
+pub(super) fn press_keys(model: &mut Model, keys: &str) -> Result<(), Error> {
     for c in keys.chars() {
         tui::press(model, c);
         settle(model);
     }
-    model.show_prompt(true);
+    match model.prompt_line() {
+        Some(text) if !text.is_empty() && !text.starts_with('/') => Err(error!(
+            "--keys: `{text}` is no shortcut, because letters and digits go to the prompt",
+            "--keys：`{text}` 不是快捷键，字母和数字都会输入到提示符"
+        )
+        .with_help(engine::base::text!(
+            "use `export` with --do, --node, --as or --view; `--keys '?'` shows all shortcuts",
+            "请用 `export` 的 --do、--node、--as 或 --view；`--keys '?'` 会显示全部快捷键"
+        ))),
+        _ => Ok(()),
+    }
 }
 
 /// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
@@ -33,7 +42,7 @@ pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, Error> {
 }
 
 pub(super) fn parse_size(text: &str) -> Result<(u16, u16), Error> {
-    let (min_width, min_height) = layout::SMALLEST;
+    let (min_width, min_height) = SMALLEST;
     if let Some((width, height)) = text.split_once('x')
         && let (Ok(width), Ok(height)) = (width.parse(), height.parse())
         && (min_width..=MAX_WIDTH).contains(&width)

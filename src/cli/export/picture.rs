@@ -17,8 +17,9 @@ use crate::learn::tui::library::Library;
 use crate::learn::tui::picture::Animation;
 use crate::learn::tui::session::Catalog;
 use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::learn::tui::{Model, panel::Panel, picture, text};
-use crate::scenario::{Scenario, Source, lesson::Lang};
+use crate::learn::tui::{Model, picture, text};
+use crate::scenario::lesson::{Lang, former_panels, main_figure::MainFigure};
+use crate::scenario::{Scenario, Source};
 use crate::support::files;
 use crate::support::report::grouped;
 use engine::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
@@ -52,10 +53,9 @@ pub(super) struct PictureArgs {
         "图片的时刻或录像的起点，例如 12 或 250ms"
     ))]
     at: String,
-    #[arg(long, value_name = "PANEL", help = tr!(
-        "Show the details with this panel, such as events or votes. An unknown name lists \
-         all panels",
-        "显示详情中的这个面板，例如 events 或 votes。名字不存在时会列出全部面板"
+    #[arg(long, value_name = "FIGURE", help = tr!(
+        "Figure under the map: failover, events, beliefs, packets or node [default: failover]",
+        "槽分布图下方的图：failover、events、beliefs、packets 或 node [默认：failover]"
     ))]
     view: Option<String>,
     #[arg(long = "as", value_name = "NODE", help = tr!(
@@ -68,10 +68,7 @@ pub(super) struct PictureArgs {
         "选中这个节点"
     ))]
     node: Option<String>,
-    #[arg(long, help = tr!(
-        "Show the panel full-screen",
-        "全屏显示面板"
-    ))]
+    #[arg(long, hide = true)]
     zoom: bool,
     #[arg(long = "do", value_name = "LINE", help = tr!(
         "Console command to run at the time given by --at. Can be repeated",
@@ -151,7 +148,6 @@ impl PictureArgs {
         if let Some(out) = &self.animation {
             let mut model = new_player();
             model.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
-            model.show_prompt(true);
             write_output(out, &lang.scope(|| self.animate(model))?)?;
             receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }
@@ -172,6 +168,16 @@ impl PictureArgs {
     }
 
     fn check_limits(&self, scenario: &Scenario) -> Result<(), Error> {
+        if self.zoom {
+            return Err(error!(
+                "--zoom was removed together with the panels",
+                "--zoom 已经和面板一起移除"
+            )
+            .with_help(text!(
+                "leave it out; a taller --size gives the figure more rows",
+                "去掉这个选项；加大 --size 的行数，图就能显示更多行"
+            )));
+        }
         if !(0.001..=100_000.0).contains(&self.speed) {
             return Err(error!(
                 "--speed {}: must be from 0.001 to 100000",
@@ -258,8 +264,7 @@ impl PictureArgs {
         self.run_commands(model)?;
         self.select_view(model)?;
         settle(model);
-        press_keys(model, &self.keys);
-        Ok(())
+        press_keys(model, &self.keys)
     }
 
     /// Runs the lines of `--do`, and lets the time of `--then` pass.
@@ -293,18 +298,16 @@ impl PictureArgs {
         if let Some(name) = &self.observer {
             let clients = &model.timeline().world().plan.clients;
             let host = match clients.iter().position(|client| client.name == *name) {
-                Some(client) if self.view.is_none() => model.nodes() + client,
-                _ => find_node(model, name).map_err(|error| error.at("--as"))?,
+                Some(client) => model.nodes() + client,
+                None => find_node(model, name).map_err(|error| error.at("--as"))?,
             };
             model.look_through(Some(host));
         }
-        if let Some(view) = &self.view {
-            model.show_stage(false);
-            model.show_panel(find_panel(view)?);
-        } else {
-            model.show_panel(Panel::Events);
-        }
-        model.expanded = self.zoom;
+        let figure = match &self.view {
+            Some(view) => find_figure(model, view)?,
+            None => MainFigure::Failover,
+        };
+        model.show_figure(figure);
         Ok(())
     }
 }
@@ -314,13 +317,20 @@ fn parse_offset(option: &str, time: &str) -> Result<i64, Error> {
     text::parse_time(time).map_err(|e| e.at(option))
 }
 
-fn find_panel(view: &str) -> Result<Panel, Error> {
-    Panel::named(view).ok_or_else(|| {
-        let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
+fn find_figure(model: &Model, view: &str) -> Result<MainFigure, Error> {
+    if let Some(panel) = former_panels::named(view) {
+        return Err(error!(
+            "--view {view}: this panel was removed",
+            "--view {view}：这个面板已经移除"
+        )
+        .with_help(panel.whereabouts));
+    }
+    let figures = model.figures();
+    MainFigure::named(view).filter(|figure| figures.contains(figure)).ok_or_else(|| {
         error!(
-            "--view {view}: must be one of {}",
-            "--view {view}：必须是以下之一：{}",
-            names.join(", ")
+            "--view {view}: for this deployment, it must be one of {}",
+            "--view {view}：对于这个部署，必须是以下之一：{}",
+            Vec::from_iter(figures.iter().map(|figure| figure.name().en)).join(", ")
         )
     })
 }

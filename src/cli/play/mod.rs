@@ -22,7 +22,7 @@ use crate::learn::tui::library::{HOME_SCENARIO, Library};
 use crate::learn::tui::live::Live;
 use crate::learn::tui::session::{AnyScreen, Session};
 use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::learn::tui::{self, layout, picture};
+use crate::learn::tui::{self, picture};
 use crate::operate::serve::send_with_password;
 use crate::scenario::{self, Directives, Scenario, lesson::Lang};
 use crate::support::report::{Cell, Column, Report, Table, Tone};
@@ -226,7 +226,7 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), Error> {
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
-        let mut model = new_model(&scenario, scenario.seed, theme, layout::SMALLEST);
+        let mut model = new_model(&scenario, scenario.seed, theme, tui::SMALLEST);
         model.lang = lang;
         Ok(model)
     };
@@ -244,7 +244,7 @@ fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<Strin
         model.seek(t);
         settle(&mut model);
     }
-    press_keys(&mut model, &args.keys);
+    press_keys(&mut model, &args.keys)?;
     Ok(model.lang.scope(|| picture::picture(&model)))
 }
 

@@ -41,6 +41,7 @@ pub(crate) mod pending;
 pub(crate) mod protection;
 pub(crate) mod run_bar;
 mod service_cache;
+pub(crate) mod slot_lookup;
 pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod text;

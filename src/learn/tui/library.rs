@@ -7,7 +7,7 @@ use super::home::{Home, Offers};
 use super::lesson::progress::{self, Progress};
 use super::lesson::{Keeper, LessonPlayer};
 use super::session::{AnyScreen, Catalog};
-use super::{layout::SMALLEST, model::Model, picker::Entry, theme::Theme};
+use super::{SMALLEST, model::Model, picker::Entry, theme::Theme};
 use crate::scenario::lesson::{Lang, Text, with_section};
 use crate::scenario::{self, Scenario, library};
 use engine::base::Error;
@@ -84,7 +84,6 @@ impl Library {
         model.lang = self.lang;
         model.is_still = self.is_still;
         model.navigation.offers = Offers::new(&self.entries());
-        model.show_prompt(true);
         model = model.with_coach(&scenario.source);
         with_source(model, scenario)
     }

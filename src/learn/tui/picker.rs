@@ -115,7 +115,7 @@ impl List {
             query: None,
             digits: 0,
             shows_help: false,
-            size: super::layout::SMALLEST.into(),
+            size: super::SMALLEST.into(),
             request: None,
             quit: false,
         };

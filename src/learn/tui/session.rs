@@ -1,20 +1,15 @@
 //! Navigation between screens.
 //!
 //! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, with its
-//! state intact. Lessons and scenarios come from a [`Catalog`]. Ctrl-P opens the command `palette`
-//! over any screen.
+//! state intact. Lessons and scenarios come from a [`Catalog`].
 
 use ratatui::Frame;
-use ratatui::crossterm::event::{
-    Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseEventKind,
-};
+use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
 
 use super::home::{Home, Offers};
-use super::keys::{self, Action, Key};
 use super::model::{Model, Msg, update};
-use super::palette::{CommandPalette, KeyResult, PaletteCommand};
 use super::picker::{Entry, List};
-use super::view::{palette, view};
+use super::view::view;
 use super::{lesson::LessonPlayer, live::Live, theme::Theme};
 use crate::scenario::lesson::Lang;
 
@@ -27,7 +22,7 @@ pub(super) trait Screen {
     /// Whether there is pending work for [`Msg::Work`] to do.
     fn is_working(&self) -> bool;
     fn has_quit(&self) -> bool;
-    /// Returns the player, if it is currently accepting actions.
+    /// Returns the player, if the screen has one.
     fn player(&mut self) -> Option<&mut Model>;
     fn theme(&self) -> Theme;
     fn lang(&self) -> Lang;
@@ -163,7 +158,6 @@ pub struct Session {
     /// The screen stack, with the visible screen last. Never empty.
     screens: Vec<AnyScreen>,
     catalog: Box<dyn Catalog>,
-    palette: Option<CommandPalette>,
     /// Size of the terminal in cells.
     size: (u16, u16),
     /// The entry that the user picked, if the caller has to open it after the session ends.
@@ -177,11 +171,10 @@ pub struct Session {
 impl Session {
     pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
         let screens = vec![first];
-        let size = super::layout::SMALLEST;
+        let size = super::SMALLEST;
         Session {
             screens,
             catalog,
-            palette: None,
             size,
             chosen: None,
             unkept: None,
@@ -222,12 +215,8 @@ impl Session {
         self.top().theme()
     }
 
-    /// Draws the current screen and, if it is open, the command palette.
     pub fn draw(&self, frame: &mut Frame<'_>) {
         self.top().view(frame);
-        if let Some(palette) = &self.palette {
-            palette::draw(palette, self.theme(), frame);
-        }
     }
 
     /// Handles a message, then any request that the current screen has made to the session.
@@ -244,18 +233,6 @@ impl Session {
         match &msg {
             Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => {}
             Msg::Term(event) if is_ctrl_c(event) => self.interrupt(),
-            Msg::Term(Event::Key(key)) if self.palette.is_some() => self.palette_key(*key),
-            Msg::Term(Event::Paste(text)) if self.palette.is_some() => {
-                for c in text.chars().filter(|c| !c.is_control()) {
-                    self.palette_key(KeyEvent::from(KeyCode::Char(c)));
-                }
-            }
-            Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
-                self.palette_mouse(mouse.kind)
-            }
-            Msg::Term(Event::Key(key)) if keys::action(*key) == Some(Action::Everything) => {
-                self.open_palette();
-            }
             _ => {
                 self.top_mut().update(msg);
                 self.handle_request();
@@ -265,10 +242,7 @@ impl Session {
 
     /// Cancels a command or, if there is none, quits.
     fn interrupt(&mut self) {
-        let is_cancelled = match self.lesson() {
-            Some(lesson) => lesson.model.cancel_command(),
-            None => self.top_mut().player().is_some_and(Model::cancel_command),
-        };
+        let is_cancelled = self.top_mut().player().is_some_and(Model::cancel_command);
         self.quit |= !is_cancelled;
     }
 
@@ -388,69 +362,6 @@ impl Session {
         let list = List::new(entries, self.top().theme(), self.top().lang());
         self.screens.push(AnyScreen::List(Box::new(list)));
         self.adjust_screen();
-    }
-
-    fn open_palette(&mut self) {
-        let entries = self.catalog.entries();
-        let lang = self.top().lang();
-        let player = self.top_mut().player();
-        self.palette = Some(CommandPalette::new(player.as_deref(), &entries, lang));
-    }
-
-    fn palette_key(&mut self, key: KeyEvent) {
-        let Some(palette) = &mut self.palette else { return };
-        match palette.handle_key(key) {
-            KeyResult::Stay => return,
-            KeyResult::Close => self.palette = None,
-            KeyResult::Do(command) => {
-                self.palette = None;
-                self.run_command(command);
-            }
-        }
-        self.handle_request();
-    }
-
-    fn palette_mouse(&mut self, kind: MouseEventKind) {
-        match kind {
-            MouseEventKind::ScrollUp => self.palette_key(KeyEvent::from(KeyCode::Up)),
-            MouseEventKind::ScrollDown => self.palette_key(KeyEvent::from(KeyCode::Down)),
-            MouseEventKind::Down(_) => self.palette = None,
-            _ => {}
-        }
-    }
-
-    fn run_command(&mut self, command: PaletteCommand) {
-        let top = self.top_mut();
-        match command {
-            PaletteCommand::Press(Key(code, modifiers)) => {
-                let key = KeyEvent::new(code, modifiers);
-                match top.player().filter(|m| m.prompt_has_focus()) {
-                    Some(m) => {
-                        m.handle_shortcut(key);
-                        m.hold_for_overlay();
-                    }
-                    None => top.update(Msg::Term(Event::Key(key))),
-                }
-            }
-            PaletteCommand::Line(line) => top.update(Msg::Line(line)),
-            PaletteCommand::Show(panel) => {
-                if let Some(m) = top.player() {
-                    m.show_panel(panel);
-                }
-            }
-            PaletteCommand::Select(node) => {
-                if let Some(m) = top.player() {
-                    m.select(node);
-                }
-            }
-            PaletteCommand::Type(line) => {
-                if let Some(m) = top.player() {
-                    m.open_console(line);
-                }
-            }
-            PaletteCommand::Open(entry) => self.open(entry),
-            PaletteCommand::List => self.open_list(),
-        }
     }
 }
 

@@ -89,9 +89,6 @@ impl Session {
                 let help = console::help(self.branch().is_cluster(), lang);
                 Ok(json!({"print": help.join("\n")}))
             }
-            Request::When { .. } => {
-                Err(error!("`when` works only in the terminal", "`when` 只能在终端播放器里用"))
-            }
         }
     }
 

@@ -6,9 +6,9 @@
 //! - a server to start: `redis-server --port 7006 --cluster-enabled yes`
 //! - a file operation: `cp n1:dump.rdb /backup/n1.rdb`, `rm n1:appendonlydir`, `ls n1`
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
-//! - a command for the player: `go 12.5`, `when n3 n1 pfail`, `save my.toml`
+//! - a command for the player: `go 12.5`, `slot cart`, `save my.toml`
 //!
-//! Menus and keys produce the same lines. [`parse`] reads a line, and [`checks`] finds faults that
+//! [`parse`] reads a line, and [`checks`] finds faults that
 //! would do nothing. [`steps`] writes actions as lines again, and [`save`] a whole run as a file.
 
 pub(crate) mod checks;
@@ -31,7 +31,6 @@ use crate::support::files::lookalike;
 use engine::base::{Bilingual, Error, Localized, error, localized, text};
 use engine::resp::split_args;
 use engine::world::plan::{Action, NodeSpec, Plan};
-use engine::world::probe::view::Opinion;
 
 /// The error for an unknown node names this many of the nodes.
 const MAX_LISTED_NODES: usize = 12;
@@ -43,13 +42,6 @@ pub enum Request {
     /// Applies actions to the run, in this order.
     Do(Vec<Action>),
     GoTo(String),
-    /// Jumps to the last time that node `believer` held this opinion of node `about`. If `opinion`
-    /// is `None`, jumps to the last time that its opinion changed.
-    When {
-        believer: usize,
-        about: usize,
-        opinion: Option<Opinion>,
-    },
     Slot(String),
     Save(String),
     /// Sets the name of the current branch.
@@ -96,7 +88,6 @@ impl Verb {
                 | "challenges"
                 | "go"
                 | "sleep"
-                | "when"
                 | "slot"
                 | "name"
                 | "save"
@@ -144,7 +135,6 @@ pub const VERBS: &[Verb] = verbs! {
     "challenges" "[NUMBER]" localized("list the sandbox's challenges, or show a solution of one", "列出沙盒的挑战，或查看其中一项的答案");
     "go" "TIME" localized("go to a time: 12.5, 250ms, 2m", "跳到某个时间：12.5、250ms、2m");
     "sleep" "TIME" localized("let this much time pass", "让时间过去这么久");
-    "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "跳到第一个节点最后一次认为第二个节点处于该状态的时刻");
     "slot" "NUMBER or KEY" localized("look up a slot", "查看一个槽");
     "name" "WORDS" localized("name this branch", "给这个分支起名");
     "save" "FILE" localized("save this branch as a scenario file", "把这个分支另存为场景文件");
@@ -153,49 +143,10 @@ pub const VERBS: &[Verb] = verbs! {
     "help" "" localized("list these commands", "列出这些命令");
 };
 
-/// The action menu for the selected node, as (key, description, console command).
-pub const ACTS: &[(char, Localized, &str)] = &[
-    ('k', localized("kill -9", "kill -9（杀死）"), "kill {}"),
-    ('s', localized("start", "启动"), "start {}"),
-    ('e', localized("start with an empty disk", "用空磁盘启动"), "start-empty {}"),
-    ('r', localized("kill -9 and restart immediately", "kill -9 并马上启动"), "restart {}"),
-    ('t', localized("SIGTERM", "SIGTERM（正常停止）"), "stop {}"),
-    ('w', localized("power loss", "断电"), "power-loss {}"),
-    ('p', localized("pause (SIGSTOP)", "暂停（SIGSTOP）"), "pause {}"),
-    ('g', localized("resume (SIGCONT)", "继续（SIGCONT）"), "resume {}"),
-    ('x', localized("cut off from all others", "与其他所有节点断网"), "cut {}"),
-    ('h', localized("undo all cuts", "恢复所有断网"), "heal"),
-    ('l', localized("50 ms more latency", "延迟增加 50 ms"), "slow {} 50ms"),
-    ('n', localized("normal latency", "恢复正常延迟"), "slow {} 0ms"),
-    ('+', localized("clock 5 s forward", "时钟拨快 5 s"), "clock {} +5s"),
-    ('-', localized("clock 5 s back", "时钟拨慢 5 s"), "clock {} -5s"),
-    ('b', localized("busy for 3 s", "忙 3 s"), "busy {} 3s"),
-    ('d', localized("fill the disk", "磁盘写满"), "fill-disk {}"),
-    ('D', localized("make room on the disk", "磁盘又有空间"), "free-disk {}"),
-    ('f', localized("CLUSTER FAILOVER", "手动故障转移（FAILOVER）"), "{}> CLUSTER FAILOVER"),
-    (
-        'F',
-        localized("CLUSTER FAILOVER FORCE", "强制故障转移（FORCE）"),
-        "{}> CLUSTER FAILOVER FORCE",
-    ),
-    (
-        'T',
-        localized("CLUSTER FAILOVER TAKEOVER", "直接接管（TAKEOVER）"),
-        "{}> CLUSTER FAILOVER TAKEOVER",
-    ),
-];
-
-/// Returns the entries of [`ACTS`] that apply to this kind of deployment.
-pub(crate) fn menu_actions(
-    is_cluster: bool,
-) -> impl Iterator<Item = &'static (char, Localized, &'static str)> {
-    ACTS.iter().filter(move |(_, _, line)| is_cluster || !line.contains("CLUSTER"))
-}
-
 /// Returns the lines that `help` prints. The faults come first.
 pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
-    let absent: &[&str] = if is_cluster { &["redis-sentinel"] } else { &["slot", "when"] };
+    let absent: &[&str] = if is_cluster { &["redis-sentinel"] } else { &["slot"] };
     let verbs = VERBS.iter().filter(|verb| !absent.contains(&verb.word));
     let mut rows: Vec<_> = verbs.map(|v| (format!("{} {}", v.word, v.form), v.what)).collect();
     let redis_cli = VERBS.iter().position(|verb| verb.word == "redis-cli").unwrap_or(rows.len());
@@ -371,34 +322,10 @@ mod tests {
             panic!("redis-cli")
         };
         assert_eq!(words[2], "127.0.0.1:7000");
-        assert_eq!(
-            parse("when n3 n1 pfail", &plan, 0),
-            Ok(Request::When { believer: 2, about: 0, opinion: Some(Opinion::Suspected) })
-        );
-        for bad in [
-            "",
-            "kill",
-            "kill n9",
-            "n9> PING",
-            "busy n1",
-            "busy n1 -3s",
-            "cut",
-            "when n1",
-            "SET \"a",
-        ] {
+        for bad in ["", "kill", "kill n9", "n9> PING", "busy n1", "busy n1 -3s", "cut", "SET \"a"] {
             for lang in [Lang::En, Lang::Zh] {
                 assert!(lang.scope(|| parse(bad, &plan, 0)).is_err(), "{bad}");
             }
-        }
-    }
-
-    #[test]
-    fn every_menu_entry_is_a_valid_line() {
-        let plan = plan();
-        for (i, (key, _, line)) in ACTS.iter().enumerate() {
-            let line = line.replace("{}", "n2");
-            assert!(matches!(parse(&line, &plan, 0), Ok(Request::Do(_))), "{line}");
-            assert!(ACTS[..i].iter().all(|(k, ..)| k != key), "{key}");
         }
     }
 

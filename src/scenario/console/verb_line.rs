@@ -7,7 +7,6 @@ use engine::base::{Dur, Error, error};
 use engine::redis::server::command;
 use engine::redis::tools::cli::{CommandLine, has_subcommand};
 use engine::world::plan::{Action, Plan};
-use engine::world::probe::view::Opinion;
 
 /// A line that starts with one of the [`VERBS`].
 pub(super) struct VerbLine<'a> {
@@ -27,12 +26,6 @@ impl VerbLine<'_> {
             ("name", [_, ..]) => Request::Name(self.text_after_verb()),
             ("steps", _) => Request::Steps,
             ("help", _) => Request::Help,
-            ("when", [believer, about] | [believer, about, _]) => {
-                let opinion = self.arguments.get(2).map(|word| parse_opinion(word)).transpose()?;
-                let believer = find_node(self.plan, believer)?;
-                let about = find_node(self.plan, about)?;
-                Request::When { believer, about, opinion }
-            }
             _ => Request::Do(self.actions()?),
         })
     }
@@ -184,13 +177,6 @@ pub(crate) fn parse_duration(text: &str) -> Result<Dur, Error> {
         Ok(us) => Ok(Dur(us)),
         Err(_) => Err(error!("The duration must not be negative.", "时长不能是负数")),
     }
-}
-
-fn parse_opinion(word: &str) -> Result<Opinion, Error> {
-    let mut all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed].into_iter();
-    all.find(|opinion| opinion.word().eq_ignore_ascii_case(word)).ok_or_else(|| {
-        error!("The opinion must be ok, pfail or fail.", "状态只能是 ok、pfail 或 fail")
-    })
 }
 
 fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, Error> {

@@ -25,6 +25,10 @@ impl MainFigure {
         MainFigure::Node,
     ];
 
+    pub fn named(name: &str) -> Option<MainFigure> {
+        MainFigure::ALL.into_iter().find(|it| it.name().en.eq_ignore_ascii_case(name.trim()))
+    }
+
     /// Returns the name on its tab. `--view` and lesson files use the English one.
     pub fn name(self) -> Localized {
         match self {

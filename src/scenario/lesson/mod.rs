@@ -10,6 +10,7 @@ pub(crate) mod assignment;
 pub(crate) mod check;
 pub(crate) mod course;
 pub mod exam;
+pub(crate) mod former_panels;
 pub mod glossary;
 pub(crate) mod goal;
 mod harm;

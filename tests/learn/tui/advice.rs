@@ -79,7 +79,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
 #[ignore = "slow: .ci/run long"]
 fn leads_sentinels_without_a_quorum_back_to_health() {
     let mut user = Visitor::new(Lang::En, (80, 24));
-    user.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
+    user.open("sentinel/sandbox").wait(1.0);
     user.enter("kill n1 s1 s2");
     // The timeline says what is missing, and stays until the user asks.
     user.until("Blocked: ").wait(30.0).sees_no("Left alone").sees("Type “advise”");
@@ -107,9 +107,8 @@ fn advice_lasts_until_the_user_does_something_else() {
     user.enter("n3> PING");
     assert!(shows(&user, "方案：") && shows(&user, "▶startn5"), "{}", user.screen());
     user.press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
-    // The details have the advice in their console.
     user.press(KeyCode::Tab).sees("> start n6▏").press(KeyCode::Esc);
-    user.palette().enter("在主画面和详细表格之间切换").sees("▶ start n6").enter(":pause n4");
+    user.sees("▶ start n6").enter("pause n4");
     assert!(!shows(&user, "方案"), "{}", user.screen());
 }
 
@@ -117,12 +116,12 @@ fn advice_lasts_until_the_user_does_something_else() {
 fn advice_ends_with_esc_or_a_rewind() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
-    user.enter("advise").sees(HEALTHY).enter(",").sees_no(HEALTHY);
+    user.enter("advise").sees(HEALTHY).press(KeyCode::Left).sees_no(HEALTHY);
 }
 
 #[test]
 fn gives_no_advice_in_an_exercise() {
     let mut user = Visitor::new(Lang::En, (80, 24));
-    user.enter("lessons").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
+    user.enter("lessons").type_in("19").press(KeyCode::Enter).ctrl('e').until("enter check");
     user.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
 }

@@ -44,7 +44,7 @@ fn replays_the_faults_with_a_change_and_returns() {
 #[ignore = "slow: .ci/run long"]
 fn a_client_that_is_stuck_on_a_replica_gets_a_review() {
     let mut user = Visitor::new(Lang::En, (120, 36));
-    user.palette().type_in("incidents/one-address").press(KeyCode::Enter);
+    user.open("incidents/one-address");
     user.enter("go 12").sees("a replica answered READONLY").sees("^R review");
     user.enter("advise").sees("The servers are healthy, but shop cannot write.");
     user.ctrl('r').sees("stuck for 11.8 s").sees("client.reconnect-on-readonly=true");

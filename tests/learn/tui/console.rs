@@ -39,7 +39,6 @@ fn parse(deployment: &str) -> Scenario {
 fn open(scenario: &Scenario) -> Model {
     let plan = Arc::clone(&scenario.plan);
     let mut model = Model::new(plan, scenario.seed, None, Theme::new(Depth::Sixteen), (80, 24));
-    model.show_stage(false);
     settle(&mut model);
     model.playing = false;
     wait(&mut model, 3);
@@ -251,7 +250,7 @@ fn help_opens_at_the_faults() {
     let mut model = open(&parse(CLUSTER));
     type_keys(&mut model, ":CLUSTER INFO\nhelp\n");
     let help = screen(&model);
-    assert!(help.contains("kill NODE...") && help.contains("PgDn shows more"), "{help}");
+    assert!(help.contains("kill NODE...") && help.contains("pgdn shows more"), "{help}");
     assert!(!help.contains("cluster_size"), "{help}");
     type_keys(&mut model, "PING\n");
     assert!(screen(&model).contains("PONG"));

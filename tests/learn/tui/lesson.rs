@@ -65,6 +65,11 @@ impl Learner {
         self.send(Msg::Term(Event::Key(KeyEvent::from(code))))
     }
 
+    /// Starts or restarts the exercise.
+    fn exercise(&mut self) -> &mut Learner {
+        self.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('e'), KeyModifiers::CONTROL))))
+    }
+
     fn type_in(&mut self, text: &str) -> &mut Learner {
         for c in text.chars() {
             self.press(if c == '\n' { Enter } else { KeyCode::Char(c) });
@@ -109,7 +114,7 @@ impl Learner {
     }
 
     fn panel(&self) -> String {
-        let top = self.player.size.1 - self.player.model.reserved.1;
+        let top = self.player.model.area().height;
         self.screen().lines().skip(top.into()).collect::<Vec<_>>().join("\n")
     }
 
@@ -182,7 +187,12 @@ fn a_clicker_leads_through_a_lesson() {
 #[test]
 fn page_keys_scroll_a_long_reply_in_a_lesson() {
     let mut learner = Learner::of(SMALL);
-    learner.type_in("LINFO\n").sees("# Server").press(KeyCode::PageDown).sees_no("# Server");
+    learner
+        .exercise()
+        .type_in("INFO\n")
+        .sees("# Server")
+        .press(KeyCode::PageDown)
+        .sees_no("# Server");
     learner.press(KeyCode::PageUp).sees("# Server");
     assert_eq!(learner.player.current_stage(), Stage::Exercise);
 }
@@ -204,7 +214,7 @@ fn a_long_way_takes_a_few_seconds() {
 fn an_answer_is_marked_when_it_happens() {
     let mut learner = Learner::of(SMALL);
     let wrong = learner.go_to("Who takes over?").digit_of("n5 does");
-    learner.type_in("K").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
+    learner.type_in("kill n").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
     assert!(
         learner.player.model.timeline().actions().is_empty(),
         "a question cannot be tampered with"
@@ -261,7 +271,11 @@ fn typing_at_a_text_opens_the_console() {
 #[test]
 fn redis_cli_alone_connects_the_prompt_and_follows_redirections() {
     let mut learner = Learner::of(SMALL);
-    learner.type_in("Lredis-cli -c -p 7001\n").sees("Commands now go to n2").sees(" n2> ");
+    learner
+        .exercise()
+        .type_in("redis-cli -c -p 7001\n")
+        .sees("Commands now go to n2")
+        .sees(" n2> ");
     learner
         .type_in("set foo 订单\n")
         .sees("so redis-cli asked n3")
@@ -273,14 +287,19 @@ fn redis_cli_alone_connects_the_prompt_and_follows_redirections() {
 #[test]
 fn a_notice_leaves_the_end_of_the_output_in_sight() {
     let mut learner = Learner::built_in("4");
-    learner.type_in("Lredis-cli --cluster create n4 n5 n6 n1 n2 n3 --cluster-replicas 1\n").read();
+    learner
+        .exercise()
+        .type_in("redis-cli --cluster create n4 n5 n6 n1 n2 n3 --cluster-replicas 1\n")
+        .read();
     learner.sees("Time ran for").sees("[OK] All 16384 slots covered.");
 }
 
 #[test]
 fn no_exercise_passes_through_a_setting_that_is_not_simulated() {
     let mut learner = Learner::built_in("9");
-    learner.type_in("Ln3> set order:3001 1\nconfig set maxmemory-policy allkeys-lru\n\n\n");
+    learner
+        .exercise()
+        .type_in("n3> set order:3001 1\nconfig set maxmemory-policy allkeys-lru\n\n\n");
     learner.sees("do without maxmemory-policy");
     assert!(!learner.player.has_passed());
 }
@@ -288,7 +307,7 @@ fn no_exercise_passes_through_a_setting_that_is_not_simulated() {
 #[test]
 fn a_restore_must_survive_the_next_crash() {
     let mut learner = Learner::built_in("22");
-    learner.type_in("Lcp /backup/n3.rdb n3:dump.rdb\nstart n3\n").read();
+    learner.exercise().type_in("cp /backup/n3.rdb n3:dump.rdb\nstart n3\n").read();
     learner.type_in("n3> config set appendonly no\nconfig rewrite\nrestart n3\n").read();
     learner.type_in("config set appendonly yes\n\n\n").sees("redis.conf says appendonly no");
     assert!(!learner.player.has_passed());
@@ -335,7 +354,7 @@ fn a_script_and_its_fixes_run_on_the_cluster() {
 #[test]
 fn the_learner_chooses_the_keys_of_an_exercise() {
     let mut learner = Learner::of(SMALL);
-    learner.type_in("L");
+    learner.exercise();
     assert_eq!(
         (learner.player.current_stage(), learner.player.now()),
         (Stage::Exercise, Dur::secs(1))
@@ -344,7 +363,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
     learner.sees("✗ Goal not met: One MSET stores two keys").sees("They are in two slots.");
     assert_eq!(learner.player.current_stage(), Stage::Advice);
     learner.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
-    learner.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));
+    learner.exercise();
     learner.sees_no("CROSSSLOT").type_in("MSET b x\n\n").read().sees("✗").sees_no("in two slots");
     learner
         .press(Enter)
@@ -358,14 +377,20 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
 #[test]
 fn replies_look_as_redis_cli_prints_them() {
     let mut learner = Learner::of(SMALL);
-    learner.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
+    learner
+        .exercise()
+        .type_in("CONFIG GET appendonly\n")
+        .sees("1) \"appendonly\"")
+        .sees("2) \"no\"");
     learner.type_in("CLUSTER INFO\n").sees("\n cluster_state:ok").sees_no("\\r\\n");
 }
 
 #[test]
 fn a_solved_exercise_shows_its_effect() {
     let mut learner = Learner::built_in("20");
-    learner.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
+    learner
+        .exercise()
+        .type_in("CONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
     learner.sees("✓ shop's lost writes (at most 250): ").sees("without your changes");
     let screen = learner.screen();
     let row = screen.lines().find(|row| row.contains("(at most 250): ")).expect("a result");
@@ -377,22 +402,25 @@ fn a_solved_exercise_shows_its_effect() {
 #[test]
 fn a_blind_exercise_shows_only_what_was_asked() {
     let mut learner = Learner::of(SMALL);
-    learner.type_in("L").sees("✗ n6");
+    learner.exercise().sees("✗ n6");
     let mut learner = Learner::of(&changed(&[("blind = false", "blind = true")]));
-    learner.type_in("L").sees_no("✗ n6").type_in("when n1 n6\n").sees("you have to ask the nodes");
+    learner.exercise().sees_no("✗ n6").type_in("slot 1\n").sees("you have to ask the nodes");
     let before = learner.press(Esc).press(Down).screen();
-    assert_eq!(learner.press(Tab).type_in("vi]wK!|").screen(), before);
-    learner.sees_no("tab details").type_in(":help\n").sees_no("✗ n6");
+    assert_eq!(learner.press(Tab).type_in("@]/|").screen(), before);
+    learner.sees_no("tab figure").type_in(":help\n").sees_no("✗ n6");
 }
 
 #[test]
 fn a_blind_stage_shows_what_any_reply_has_revealed() {
     let mut learner = Learner::built_in("7");
-    learner.type_in("Lredis-cli -c -p 7000 set order:3001 paid\n").sees("slot 11673 is on n2");
+    learner
+        .exercise()
+        .type_in("redis-cli -c -p 7000 set order:3001 paid\n")
+        .sees("slot 11673 is on n2");
     assert_eq!(learner.screen().matches("replied").count(), 3, "{}", learner.screen());
     for command in ["slots", "shards"] {
         let mut learner = Learner::built_in("7");
-        learner.type_in("L").sees("unknown until").type_in(&format!("cluster {command}\n"));
+        learner.exercise().sees("unknown until").type_in(&format!("cluster {command}\n"));
         let screen = learner.sees("n1 at 3.0 s").screen();
         let map = screen.lines().find(|row| row.contains("n1 at 3.0 s")).expect("a map");
         assert!(map.contains(" n2 ") && map.contains(" n3"), "{screen}");
@@ -412,7 +440,7 @@ fn saves_progress_immediately_or_shows_the_error() {
     let right = learner.player.mark().right;
     let last = || kept.lock().expect("a lock").last().copied();
     assert!(right > 0 && last() == Some(Mark { right, questions: 2, passed: false }));
-    learner.type_in("LMSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
+    learner.exercise().type_in("MSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
     assert_eq!(last(), Some(Mark { right, questions: 2, passed: true }));
 }
 
@@ -433,7 +461,7 @@ fn clicks_answer_and_continue() {
 fn enter_pages_through_a_long_summary() {
     let long = format!("Start. {}End.", "Many words. ".repeat(100));
     let mut learner = Learner::of(&changed(&[("The summary.", &long)]));
-    learner.type_in("L").go_to("Start.").sees("enter more").sees_no("End.");
+    learner.exercise().go_to("Start.").sees("enter more").sees_no("End.");
     learner.press(Enter).sees("End.").press(Left).sees("Start.");
     learner.press(Enter).press(Enter).sees("§1.3 A note.");
 }

@@ -1,7 +1,6 @@
 //! The player: what it draws, what its keys do, and time travel.
 //!
-//! Screenshots show a made-up failover, so that they change with the screen and not with the
-//! engine. `INSTA_UPDATE=always cargo test --test main tui` updates them.
+//! `INSTA_UPDATE=always cargo test --test main tui` updates the screenshots.
 
 mod advice;
 mod coach;
@@ -9,7 +8,6 @@ mod console;
 mod futures;
 mod keys;
 mod lesson;
-mod moments;
 mod new_nodes;
 mod outages;
 mod outputs;
@@ -20,7 +18,6 @@ mod sandbox;
 mod screen;
 mod session;
 mod stage;
-mod story;
 mod styles;
 #[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod terminal;
@@ -47,7 +44,6 @@ fn open(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::Sixteen);
     let end = Some(scenario.script.end);
     let mut model = Model::new(scenario.plan.clone(), scenario.seed, end, theme, (120, 40));
-    model.show_stage(false);
     settle(&mut model);
     model.playing = false;
     model
@@ -75,6 +71,22 @@ fn line(model: &mut Model, line: &str) {
 fn key(model: &mut Model, code: KeyCode) {
     update(model, Msg::Term(Event::Key(KeyEvent::from(code))));
     settle(model);
+}
+
+fn ctrl(model: &mut Model, letter: char) {
+    let key = KeyEvent::new(KeyCode::Char(letter), KeyModifiers::CONTROL);
+    update(model, Msg::Term(Event::Key(key)));
+    settle(model);
+}
+
+/// Clicks the first place on the screen that shows `text`.
+#[track_caller]
+fn click_on(model: &mut Model, text: &str) {
+    let screen = rows(&draw(model));
+    let row = screen.iter().position(|row| row.contains(text));
+    let row = row.unwrap_or_else(|| panic!("no {text:?}:\n{}", screen.join("\n")));
+    let (before, _) = screen[row].split_once(text).expect("the text");
+    click(model, before.chars().count() as u16, row as u16);
 }
 
 fn click(model: &mut Model, column: u16, row: u16) {

@@ -77,7 +77,7 @@ fn a_new_node_becomes_a_replica_on_the_stage() {
     user.enter("    --cluster-slave --cluster-master-id n2").until("n7 replica").sees(":7006");
     // The original run has the node, too, but never starts it.
     user.enter("X").sees_no("n7 replica").enter("X").sees("n7 replica");
-    user.press(KeyCode::Tab).sees("Nodes and time").sees("n7");
+    user.press(KeyCode::Tab).sees("Events").sees("n7");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use slotscope::scenario;
 use slotscope::tui::Model;
 
 use super::stage::{built_in, resize};
-use super::{go, key, line, screen, type_keys};
+use super::{go, key, line, screen};
 use crate::support::program::{output, program};
 use crate::support::sweep;
 
@@ -62,10 +62,8 @@ fn assert_same_outages(name: &str) {
     let outages = outages_of_run(name);
     assert!(!outages.is_empty(), "{name}");
     let mut model = wide_player(name);
-    let mut longest = Dur::ZERO;
     for (from, to) in outages {
         let length = to.unwrap_or(end).saturating_sub(from);
-        longest = longest.max(length);
         for tenths in [1, 5, 9] {
             let during = screen_at(&mut model, (from.0 + length.0 * tenths / 10) / 1000);
             for text in ALL_CLEAR {
@@ -80,9 +78,6 @@ fn assert_same_outages(name: &str) {
         });
         assert!(figures.contains(&true), "{name}: no outage of {length}\n{after}");
     }
-    go(&mut model, end.0 / 1000);
-    type_keys(&mut model, "|");
-    assert_eq!(model.totals(0).outage, Some(longest), "{name}");
 }
 
 #[test]

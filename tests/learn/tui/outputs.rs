@@ -24,7 +24,6 @@ fn chapter(size: (u16, u16)) -> Model {
         theme,
         size,
     );
-    model.show_stage(false);
     settle(&mut model);
     model.playing = false;
     model

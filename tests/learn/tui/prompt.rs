@@ -16,7 +16,7 @@ fn header(user: &Visitor) -> String {
 #[test]
 fn the_first_screen_has_a_prompt_and_says_what_to_type() {
     let mut user = visitor();
-    user.sees("n1> ▏type a command").sees("Hash slots").sees("Type “kill n1”").sees_no("K kill");
+    user.sees("n1> ▏type a command").sees("Hash slots").sees("Type “kill n1”").sees_no("^X kill");
     user.enter("kill n1").wait(1.0).sees("✗ n1").sees("n2> ▏");
     visitor().sees("“sentinel”").enter("sentinel").sees("s1 sentinel").sees("Type “kill n1”");
 }
@@ -52,53 +52,51 @@ fn commands_get_their_replies_while_the_clock_runs() {
 }
 
 #[test]
-fn no_character_but_space_and_help_is_a_shortcut() {
+fn typing_triggers_no_shortcut() {
     let mut user = visitor();
     let before = user.screen();
-    for c in ('!'..='~').filter(|c| !matches!(c, '?' | ':')) {
+    for c in ('!'..='~').filter(|c| !r"?:<+-/[]@!\|".contains(*c)) {
         user.press(KeyCode::Char(c)).sees(&format!("> {c}▏"));
         // The second Backspace undoes nothing.
         user.press(KeyCode::Backspace).press(KeyCode::Backspace);
         assert_eq!(user.screen(), before, "{c}");
     }
-    user.type_in(" ").sees("‖").type_in("?").sees("Most useful");
-    user.enter("ping").sees_no("Most useful").sees("PONG");
+    user.type_in(r"echo ?:<+-/[]@!\| x").ctrl('x').sees(r"?:<+-/[]@!\| x▏").press(KeyCode::Esc);
+    assert_eq!(user.screen(), before, "no key is a shortcut within a line");
+    user.type_in(" ").sees("‖").type_in("?").sees("Lessons and program");
+    user.enter("ping").sees_no("Lessons and program").sees("PONG");
 }
 
 #[test]
-fn shortcuts_work_with_enter_or_after_esc() {
+fn words_lead_through_the_program() {
     let mut user = visitor();
-    user.type_in("K").sees("enter: kill the selected node").press(KeyCode::Enter).wait(0.2);
-    user.sees("✗ n1").enter("undo").sees_no("✗ n1");
-    user.press(KeyCode::Esc).sees(": type a command").sees_no("▏").type_in("K").sees("✗ n1");
-    user.type_in(":").sees("n2> ▏").enter("lessons").sees("lessons completed").press(KeyCode::Esc);
-    user.palette().enter("the glossary").sees("Glossary").press(KeyCode::Esc);
+    user.enter("kill n1").wait(0.2).sees("✗ n1").enter("undo").sees_no("✗ n1");
+    user.enter("lessons").sees("lessons completed").press(KeyCode::Esc);
+    user.enter("glossary").sees("Glossary").press(KeyCode::Esc).sees_no("Glossary");
     assert!(!user.has_quit() && user.enter("quit").has_quit());
 }
 
 #[test]
-fn arrows_select_nodes_and_recall_commands() {
+fn brackets_select_nodes_and_arrows_recall_commands() {
     let mut user = visitor();
-    user.press(KeyCode::Down).sees("n4> ▏").enter("ping").press(KeyCode::Up).sees("n4> ping▏");
-    user.press(KeyCode::Esc).press(KeyCode::Left).sees("n1> ▏");
+    user.type_in("]").sees("n2> ▏").enter("ping").press(KeyCode::Up).sees("n2> ping▏");
+    user.press(KeyCode::Esc).type_in("[[").sees("n6> ▏");
 }
 
 #[test]
-fn tab_leads_to_the_overview_after_a_command() {
+fn tab_closes_a_long_reply() {
     let mut user = visitor();
-    user.enter("cluster nodes").wait(0.2).press(KeyCode::Tab).sees("Nodes and time");
-    user.sees_no("myself,master").press(KeyCode::Tab).sees("n1> ▏");
+    user.enter("info").wait(0.2).sees("# Server").press(KeyCode::Tab);
+    user.sees("Events").sees("○ n4 replica").sees_no("# Server");
 }
 
 #[test]
-fn the_details_have_the_status_of_the_stage() {
-    for (line, status) in [("kill n1", "1 node down"), ("n4> cluster reset", "unprotected")] {
-        let mut user = visitor();
-        user.enter(line).enter("sleep 12").wait(0.2);
-        assert!(header(&user).contains(status), "{}", user.screen());
-        user.press(KeyCode::Tab).sees("Nodes and time");
-        assert!(header(&user).contains(status), "{}", user.screen());
-    }
+fn slot_says_who_owns_a_slot_in_each_view() {
+    let mut user = visitor();
+    user.enter("n3> set foo 1").wait(0.2).enter("slot foo").sees("The key foo is in slot 12182.");
+    user.sees("n1 n2 n3 n4 n5 n6: slot 12182 belongs to n3").sees("Keys on n6 (1): foo");
+    user.enter("n1> cluster delslots 12182").wait(0.1).enter("slot 12182");
+    user.sees("n1: slot 12182 has no owner").sees("n2 n3 n4 n5 n6: slot 12182 belongs to n3");
 }
 
 #[test]

@@ -1,30 +1,21 @@
-//! The sandbox: comparing branches, commands that take time, and saved branches.
+//! The sandbox: commands that take time, and saved branches.
 
 use std::path::Path;
 use std::sync::Arc;
 
 use engine::base::Lang;
 use engine::base::{Dur, SimTime};
-use engine::check;
 use engine::trace::{Fact, HostId, Level};
 use engine::world::probe::view::{Process, Role};
 use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::player::about;
 use slotscope::internal::tui::{Msg, update};
 use slotscope::scenario::load;
 use slotscope::tui::Model;
 
-use super::{assert_note, console_lines, draw, go, key, line, play, rows, settle, type_keys};
+use super::{assert_note, console_lines, go, key, line, play, settle, type_keys};
 
 const CLUSTER: &str = "@/cluster/sandbox.toml";
 const SENTINEL: &str = "@/sentinel/sandbox.toml";
-
-/// Returns the first row below the header that contains `part`.
-fn row(model: &Model, part: &str) -> String {
-    let screen = rows(&draw(model));
-    let found = screen.iter().skip(1).find(|row| row.contains(part)).cloned();
-    found.unwrap_or_else(|| panic!("no `{part}` in\n{}", screen.join("\n")))
-}
 
 /// Plays until the clock pauses. Returns the seconds that this takes.
 fn watch(model: &mut Model) -> u64 {
@@ -40,71 +31,6 @@ fn watch(model: &mut Model) -> u64 {
 
 fn since(model: &Model) -> Dur {
     model.now().since(model.timeline().formed_at().expect("formed"))
-}
-
-/// Compares killing n1 with handing over to its replica first.
-#[test]
-fn compares_branches_by_outage_and_lost_writes() {
-    let mut model = play(CLUSTER);
-    go(&mut model, 10_000);
-    type_keys(&mut model, "1K");
-    go(&mut model, 30_000);
-    type_keys(&mut model, "X");
-    go(&mut model, 9_000);
-    line(&mut model, "n4> CLUSTER FAILOVER");
-    watch(&mut model);
-    go(&mut model, 10_000);
-    type_keys(&mut model, "1K");
-    go(&mut model, 30_000);
-    type_keys(&mut model, "|");
-    let head = row(&model, "failovers");
-    assert!(
-        ["outage", "lost", "refused", "unknown"].iter().all(|what| head.contains(what)),
-        "{head}"
-    );
-    let as_written = row(&model, "the original run");
-    let killed = row(&model, "kill n1");
-    let handed = row(&model, "CLUSTER FAIL");
-    assert!(as_written.contains("none") && as_written.ends_with("nobody"), "{as_written}");
-    assert!(killed.contains("n1 → n4 +1") && handed.contains("n1 → n4 +9."), "{killed}\n{handed}");
-    assert!(handed.contains("none"), "nobody waits for a node without slots: {handed}");
-    // The actions that only one of the two branches has, with their times.
-    assert!(row(&model, "+10.000 kill n1").contains("no actions"));
-
-    // The figures are the same as for a separate run of the branch.
-    for i in 0..model.futures.len() {
-        let sum = model.totals(i);
-        let timeline = model.futures[i].timeline.as_ref().unwrap_or(model.timeline());
-        let script = check::Script { end: since(&model), ..Default::default() };
-        let alone = check::run(&timeline.plan(), &script, model.seed, Level::Headline);
-        assert_eq!(
-            sum.writes,
-            Some(&check::ledger(&alone.world, &alone.book, None)),
-            "{}",
-            model.future_name(i)
-        );
-    }
-    assert_eq!((model.totals(0).outage, model.totals(2).outage), (None, None));
-    let outage = model.totals(1).outage.expect("an outage");
-    assert_eq!(model.totals(1).takeovers[0].outage, Some(outage));
-    assert!(killed.contains(&format!(" {} ", about(outage))), "{killed}");
-    assert!(
-        model.totals(1).outage > Some(Dur::secs(5))
-            && model.totals(1).writes.is_some_and(|w| w.refused > 100)
-    );
-}
-
-#[test]
-fn names_the_new_master_under_sentinels() {
-    let mut model = play(SENTINEL);
-    model.lang = Lang::Zh;
-    go(&mut model, 10_000);
-    type_keys(&mut model, "1K");
-    go(&mut model, 30_000);
-    type_keys(&mut model, "|");
-    let killed = row(&model, "杀 死  n1");
-    assert!(killed.contains("n1 → n") && !killed.contains(" 无"), "{killed}");
-    assert!(row(&model, "原 来 的 运 行").contains("无") && row(&model, "接 管").contains("中 断"));
 }
 
 /// Read-only commands don't create a branch and are answered immediately.
@@ -214,16 +140,21 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
 fn a_saved_branch_expects_its_own_outcome() {
     let dir = tempfile::tempdir().expect("a folder");
     let exact = "tests/fixtures/exact/cluster/chapter-cluster.toml";
-    let text = saved(exact, Lang::En, "2K", &dir.path().join("a.toml"));
+    let text = saved(exact, Lang::En, "kill n2\n", &dir.path().join("a.toml"));
     assert!(text.contains("# not true in this run:\n# expect."), "{text}");
     assert!(text.contains("\n# expect.cluster-state = { all = \"ok\" }\n"), "{text}");
     assert!(text.contains(": n1 is killed."), "the narrator speaks of another run: {text}");
-    let text = saved("@/cluster/sandbox.toml", Lang::Zh, "1K", &dir.path().join("b.toml"));
+    let text = saved("@/cluster/sandbox.toml", Lang::Zh, "kill n1\n", &dir.path().join("b.toml"));
     assert!(text.contains("# 在这次运行中不成立：\n# expect.no-failover = \"any\"\n"), "{text}");
     assert!(text.contains("\nexpect.failover = { of = \"n1\" }\n"), "{text}");
-    saved(SENTINEL, Lang::En, "1K", &dir.path().join("c.toml"));
+    saved(SENTINEL, Lang::En, "kill n1\n", &dir.path().join("c.toml"));
     // If all nodes are killed, there is no failover, but the saved file must still be a lesson.
-    let text = saved("18-automatic-failover", Lang::Zh, "1K2K3K4K5K6K", &dir.path().join("d.toml"));
+    let text = saved(
+        "18-automatic-failover",
+        Lang::Zh,
+        "kill n1 n2 n3 n4 n5 n6\n",
+        &dir.path().join("d.toml"),
+    );
     assert!(text.contains("[lesson]"));
     // Without actions, the expectations stay as they are.
     let text = saved("@/sentinel/chapter-sentinel.toml", Lang::En, "", &dir.path().join("e.toml"));

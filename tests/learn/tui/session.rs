@@ -44,13 +44,6 @@ impl Visitor {
         Visitor::after(&[], lang, size)
     }
 
-    /// Opens the program, and switches from the prompt to shortcuts.
-    pub fn with_shortcuts(lang: Lang, size: (u16, u16)) -> Visitor {
-        let mut user = Visitor::new(lang, size);
-        user.press(KeyCode::Esc);
-        user
-    }
-
     fn settle(&mut self) {
         while self.session.is_working() {
             self.session.update(Msg::Work(10_000));
@@ -100,8 +93,9 @@ impl Visitor {
         self.press_with(KeyCode::Char(letter), KeyModifiers::CONTROL)
     }
 
-    pub fn palette(&mut self) -> &mut Visitor {
-        self.ctrl('p')
+    /// Opens a lesson or a scenario from the list.
+    pub fn open(&mut self, name: &str) -> &mut Visitor {
+        self.enter("lessons").type_in("/").enter(name)
     }
 
     /// Lets time pass.
@@ -158,10 +152,10 @@ impl Visitor {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn explains_the_first_kill_step_by_step() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.sees("press K to kill it").sees("lesson 1");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.sees("to kill a master").sees("lesson 1");
     user.wait(3.0).sees_no("×");
-    user.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
+    user.ctrl('x').wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("^X start");
     user.until("others now suspect it (PFAIL)")
         .until("most masters agree")
         .until("after an outage of");
@@ -175,52 +169,40 @@ fn explains_the_first_kill_step_by_step() {
     user.until("Press Enter to see why in lesson 18").press(KeyCode::Enter).sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
     user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
-    user.type_in("K").until("n1 is back as a replica");
-    // Backspace undoes the kill.
-    user.press(KeyCode::Backspace).press(KeyCode::Backspace).sees("press K to kill it");
+    user.ctrl('x').until("n1 is back as a replica");
+    // Ctrl-Z undoes the kill.
+    user.ctrl('z').ctrl('z').sees("to kill a master");
 }
 
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
-    user.until("because a master restarted without data").sees_no("K to kill");
-    user.type_in(":").sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(3.0).ctrl('x').wait(0.5).ctrl('x').until("Writes succeeded again");
+    user.until("because a master restarted without data").sees_no("to kill a master");
+    user.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
 }
 
 #[test]
 fn explains_each_kind_of_kill() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.press(KeyCode::Down)
-        .type_in("K")
-        .wait(1.0)
-        .sees("If n1 died now, nothing would replace it");
-    user.press(KeyCode::Up)
-        .type_in("K")
-        .wait(1.0)
-        .sees("n1 is down, and the replica n4")
-        .sees("K start");
-    // The arrows move as the boxes lie, and `k` only moves up.
-    user.press(KeyCode::Right)
-        .press(KeyCode::Down)
-        .type_in("kk")
-        .wait(1.0)
-        .sees_no("it needs the votes");
-    user.type_in("K").wait(1.0).sees("a failover needs 2 of the 3");
-    user.type_in("K").type_in("1K").until("! unprotected");
+    let mut user = Visitor::new(Lang::En, (120, 36));
+    user.type_in("]]]").ctrl('x').wait(1.0).sees("If n1 died now, nothing would replace it");
+    user.type_in("[[[").ctrl('x').wait(1.0).sees("n1 is down, and the replica n4").sees("^X start");
+    user.type_in("]").wait(1.0).sees_no("it needs the votes");
+    user.ctrl('x').wait(1.0).sees("a failover needs 2 of the 3");
+    user.ctrl('x').type_in("[").ctrl('x').until("! unprotected");
 }
 
 #[test]
 fn rewinding_pauses() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.wait(1.0).type_in("K").wait(1.0).sees("n1 is down");
-    user.press(KeyCode::Backspace).wait(2.0).sees("‖").sees_no("n1 is down");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).ctrl('x').wait(1.0).sees("n1 is down");
+    user.ctrl('z').wait(2.0).sees("‖").sees_no("n1 is down");
 }
 
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.wait(1.0).enter(":info").wait(0.5);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).enter("info").wait(0.5);
     user.sees("# Server").sees("pgdn shows more");
     user.press(KeyCode::PageDown).sees_no("# Server");
 }
@@ -229,7 +211,7 @@ fn a_long_reply_shows_from_its_first_line() {
 fn ctrl_h_erases_like_backspace() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.type_in("pingx").ctrl('h').sees("> ping▏").press(KeyCode::Esc);
-    user.palette().type_in("06-hash-slotsx").ctrl('h').sees_no("slotsx");
+    user.enter("lessons").type_in("/06-hash-slotsx").ctrl('h').sees_no("slotsx");
     user.press(KeyCode::Enter).sees_lesson(6);
     for _ in 0..100 {
         if user.screen().contains("Try a key name") {
@@ -242,8 +224,8 @@ fn ctrl_h_erases_like_backspace() {
 
 #[test]
 fn ctrl_c_cancels_a_command_before_it_quits() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.wait(1.0).enter(" :blpop user:1000 0").wait(0.5).sees("Time runs until");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).enter(" blpop user:1000 0").wait(0.5).sees("Time runs until");
     assert!(!user.ctrl('c').has_quit());
     user.sees("Not done after").type_in("a typo").sees("a typo");
     assert!(!user.ctrl('c').has_quit());
@@ -253,8 +235,8 @@ fn ctrl_c_cancels_a_command_before_it_quits() {
 
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.enter("l23").enter("Lpause n4");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("lessons").enter("23").ctrl('e').enter("pause n4");
     user.type_in("redis-cli --cluster check n1");
     user.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
     assert!(!user.ctrl('c').has_quit());
@@ -263,16 +245,21 @@ fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
 
 #[test]
 fn the_blind_stage_of_the_exam_learns_from_a_check() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.enter("l23").enter("Lkill n5");
+    let mut user = Visitor::new(Lang::En, (120, 36));
+    user.enter("lessons").enter("23").ctrl('e').enter("kill n5");
     user.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
     user.press(KeyCode::Esc).sees_no("not asked").sees("unreachable").sees("n1 at 25");
 }
 
 #[test]
 fn a_blind_exercise_learns_roles_and_follows_redirections() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.enter("l7").type_in("L").sees_no("n4 replica").enter("n4> role").sees("n4 replica");
+    let mut user = Visitor::new(Lang::En, (120, 36));
+    user.enter("lessons")
+        .enter("7")
+        .ctrl('e')
+        .sees_no("n4 replica")
+        .enter("n4> role")
+        .sees("n4 replica");
     user.paste("redis-cli -c -p 7000\nset order:3001 paid\nkeys order:*\n");
     user.press(KeyCode::Enter).until("Solved");
 }
@@ -288,9 +275,13 @@ fn enter_continues_with_the_next_lesson() {
 
 #[test]
 fn a_solved_lesson_leads_to_the_next() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");
-    user.type_in("Ln2> SET {user:1001}:cart pen");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("lessons")
+        .type_in("6")
+        .sees("Hash slots (§5.3.1)")
+        .press(KeyCode::Enter)
+        .sees("Lesson 6 of 23");
+    user.ctrl('e').type_in("n2> SET {user:1001}:cart pen");
     for _ in 0..10 {
         if !user.screen().contains("enter next lesson") {
             user.press(KeyCode::Enter);
@@ -301,33 +292,18 @@ fn a_solved_lesson_leads_to_the_next() {
     assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }
 
-#[test]
-fn tab_switches_between_picture_and_tables() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Esc).sees("press K to kill it");
-    user.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Tab).sees("press K to kill it");
-    // The console is part of the stage. The view of a node needs the tables.
-    user.type_in(":").sees("5461 slots").sees("n1> ▏").enter("PING");
-    user.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
-    user.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
-    // Keys of the chart and of exercises have no effect here.
-    let before = user.screen();
-    user.type_in("zxaVWL");
-    assert_eq!(user.screen(), before);
-}
-
-/// Each key opens the same in the details of every screen, also in a lesson.
+/// Each word opens the same on every screen, also in a lesson.
 #[test]
 fn glossary_and_lessons_open_on_every_screen() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    let mut user = Visitor::new(Lang::En, (80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
-        user.palette().enter(screen).press(KeyCode::Tab);
-        user.type_in("G")
+        user.open(screen);
+        user.enter("glossary")
             .sees("Glossary")
             .sees("acknowledged")
             .press(KeyCode::Esc)
             .sees_no("Glossary:");
-        user.type_in("l")
+        user.enter("lessons")
             .sees("lessons completed")
             .press(KeyCode::Esc)
             .sees_no("lessons completed");
@@ -338,9 +314,8 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 58));
-    user.wait(1.0).sees("▶ 1.0 s").type_in("K").wait(0.5);
-    user.press(KeyCode::Tab).sees("at +1.0").press(KeyCode::Tab);
+    let mut user = Visitor::new(Lang::En, (120, 58));
+    user.wait(1.0).sees("▶ 1.0 s").ctrl('x').wait(0.5);
     user.until("refuses commands").sees("slow motion").until("vote?").until("yes");
     user.until("1 of 2 votes").until("replaced by n4").until("after an outage of").sees_no("▲");
 }
@@ -348,12 +323,12 @@ fn shows_votes_on_their_way() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("cut n1");
     user.until("n4 took over from n1").sees("✗ cut off").sees("silence");
     // Now the client is on the side of the old master.
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
     user.sees("n1 is cut off").sees("partitioned").sees("at risk");
     user.until("n4 asks the masters");
 }
@@ -377,8 +352,8 @@ fn announces_no_election_for_a_master_that_is_back() {
 
 #[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.palette().enter("sentinel/sandbox").wait(0.5);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.open("sentinel/sandbox").wait(0.5);
     user.enter("kill n1")
         .until("✗ n1")
         .sees("the sentinels wait for a reply")
@@ -391,8 +366,8 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn shows_a_slot_on_its_way_and_the_redirection() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.palette().enter("half-moved").until("slot 5061").until("ASK: go to n2");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.open("half-moved").until("slot 5061").until("ASK: go to n2");
     user.sees("slot 5061");
 }
 
@@ -400,8 +375,8 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.palette().enter("two-clusters").sees("You are called");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.open("two-clusters").sees("You are called");
     for _ in 0..40 {
         if user.screen().contains("The end.") {
             break;
@@ -415,67 +390,47 @@ fn an_incident_ends() {
 
 #[test]
 fn lists_lessons_and_groups() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("lessons").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
     let screen = user.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 5, "{screen}");
     user.sees_no("Rare bugs").sees_no("maintainers").sees_no("finding bugs");
     user.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
     user.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
     user.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
-    user.press(KeyCode::Esc).sees("press K to kill it");
-    user.type_in("lq");
+    user.press(KeyCode::Esc).sees("to kill a master");
+    user.enter("lessons").type_in("q");
     assert!(user.session.has_quit(), "q is for those who want to go");
 }
 
 #[test]
 fn searches_names_titles_and_numbers_in_both_languages() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    let mut user = Visitor::new(Lang::En, (120, 36));
     for (query, found) in [
         ("frozen", "frozen-master"),
         ("split-vote", "split-vote"),
         ("18", "18"),
         ("丢失的写", "20"),
     ] {
-        user.type_in("l/").type_in(query).sees(&format!("slotscope play {found}"));
+        user.enter("lessons").type_in("/").type_in(query).sees(&format!("slotscope play {found}"));
         user.press(KeyCode::Esc)
             .sees("lessons completed")
             .press(KeyCode::Esc)
-            .sees("press K to kill it");
+            .sees("to kill a master");
     }
-    user.type_in("l/nothing like this")
+    user.enter("lessons")
+        .type_in("/nothing like this")
         .sees("No name or title contains")
         .press(KeyCode::Enter)
         .sees("search:");
 }
 
-#[test]
-fn the_palette_runs_actions_panels_and_scenarios() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.palette().sees("Commands: type a few letters").enter("kill n2");
-    user.wait(0.5).sees("n2 is down, but nobody suspects it yet");
-    user.palette().enter("beliefs").sees("How each row's node sees the others").sees("n2");
-    user.palette().enter("heal");
-    // Incomplete and unknown commands are passed to the console.
-    user.palette().enter("slow NODE").sees("> slow ▏").press(KeyCode::Esc);
-    user.palette().enter("SET a 1").sees("> SET a 1▏").press(KeyCode::Enter).press(KeyCode::Esc);
-    user.palette().enter("chapter-cluster").sees("A master dies and its replica takes over");
-    user.palette().enter("lost writes").sees_lesson(20);
-    // Opening the palette changes nothing.
-    user.palette()
-        .sees("lesson")
-        .press(KeyCode::Esc)
-        .sees_no("Commands: type a few letters")
-        .sees_lesson(20);
-    user.palette().palette().sees_no("Commands: type a few letters");
-}
-
 /// Esc closes a list that was opened from a lesson and returns there.
 #[test]
 fn esc_returns_to_the_previous_screen() {
-    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    let mut user = Visitor::new(Lang::En, (80, 24));
     user.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
-    user.palette().enter("all lessons").sees("lessons completed");
+    user.enter("lessons").sees("lessons completed");
     user.type_in("/")
         .sees("search:")
         .press(KeyCode::Esc)
@@ -503,14 +458,12 @@ fn the_home_screen_at_three_sizes_in_both_languages() {
 }
 
 #[test]
-fn the_list_and_the_palette_at_three_sizes() {
+fn the_list_at_three_sizes() {
     for lang in [Lang::En, Lang::Zh] {
         for (width, height) in sweep::every(3, SIZES) {
             let mut user = Visitor::after(&["01-one-node"], lang, (width, height));
             let mut pictures = vec![user.enter("lessons").screen()];
             pictures.push(user.type_in("/failover").screen());
-            user.press(KeyCode::Esc).press(KeyCode::Esc);
-            pictures.push(user.palette().type_in("n3").screen());
             insta::assert_snapshot!(
                 format!("list_{}_{width}x{height}", lang.name()),
                 pictures.join("\n\n")
@@ -521,14 +474,14 @@ fn the_list_and_the_palette_at_three_sizes() {
 
 #[test]
 fn the_home_screen_draws_at_every_size() {
-    let mut user = Visitor::with_shortcuts(Lang::Zh, (80, 24));
-    user.type_in("K").wait(3.0);
+    let mut user = Visitor::new(Lang::Zh, (80, 24));
+    user.ctrl('x').wait(3.0);
     for size in [(60, 18), (72, 22), (73, 23), (99, 30), (260, 100), (400, 20), (20, 5), (1, 1)] {
         user.resize(size);
-        for keys in ["", "?", "l", "?"] {
-            assert_drawn(size, &user.type_in(keys).screen());
-        }
-        assert_drawn(size, &user.press(KeyCode::Esc).press(KeyCode::Esc).palette().screen());
-        user.press(KeyCode::Esc);
+        assert_drawn(size, &user.screen());
+        assert_drawn(size, &user.type_in("?").screen());
+        assert_drawn(size, &user.enter("lessons").screen());
+        assert_drawn(size, &user.type_in("?").screen());
+        user.press(KeyCode::Esc).press(KeyCode::Esc);
     }
 }

@@ -15,7 +15,7 @@ use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::session::Visitor;
-use super::{click, draw, go, key, line, rows, screen, settle, type_keys};
+use super::{click, ctrl, draw, go, key, line, rows, screen, settle, type_keys};
 use crate::support::sweep;
 
 const SMALL: (u16, u16) = (80, 24);
@@ -132,7 +132,7 @@ fn elections_in_other_shards_are_not_part_of_a_failover() {
 fn the_phases_of_a_failover_add_up_to_its_outage() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    type_keys(&mut model, "K");
+    ctrl(&mut model, 'x');
     go(&mut model, 6_000);
     assert_shows(&model, "n1 down");
     assert!(!screen(&model).contains("agreement 2"), "the future is hidden:\n{}", screen(&model));
@@ -152,7 +152,7 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
 fn the_bar_has_true_proportions_and_each_mark_stands_in_its_phase() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    type_keys(&mut model, "K");
+    ctrl(&mut model, 'x');
     go(&mut model, 14_000);
     for size in [SMALL, LARGE, (180, 55)] {
         resize(&mut model, size);
@@ -227,7 +227,7 @@ fn a_range_that_is_too_narrow_for_its_name_is_named_below_the_map() {
 fn suspicions_travel_to_the_node_that_counts_them() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    type_keys(&mut model, "K");
+    ctrl(&mut model, 'x');
     let filled = |model: &Model| {
         screen(model)
             .split("waits for n1 ")
@@ -506,7 +506,7 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     go(&mut model, 15_000);
     resize(&mut model, LARGE);
     let truth = screen(&model);
-    type_keys(&mut model, "i");
+    type_keys(&mut model, "@");
     for text in ["n1's map", "≠ n1", "I own slots 0–5460", "≠ it is master"] {
         assert_shows(&model, text);
     }
@@ -547,7 +547,7 @@ fn a_click_opens_a_packet_with_its_gossip() {
     resize(&mut model, LARGE);
     go(&mut model, 3_100);
     assert!(!screen(&model).contains("PONG"), "{}", screen(&model));
-    type_keys(&mut model, "i");
+    type_keys(&mut model, "@");
     let pong = place(&model, "PONG");
     click(&mut model, pong.column as u16, pong.row as u16);
     assert_eq!(place(&model, "gossip").row, place(&model, " kB, takes ").row + 1);
@@ -657,7 +657,7 @@ fn the_first_minute() {
     let mut screens = Vec::new();
     go(&mut model, 3_000);
     screens.push(screen(&model));
-    type_keys(&mut model, "K");
+    ctrl(&mut model, 'x');
     for ms in [6_000, 11_500, 14_000] {
         go(&mut model, ms);
         screens.push(screen(&model));

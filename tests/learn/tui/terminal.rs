@@ -260,7 +260,7 @@ fn a_long_paste_runs_exactly_its_commands() {
 /// Set for the process that must panic.
 const CHILD: &str = "SLOTSCOPE_TEST_CHILD";
 
-/// Runs a player with an invalid node selected, which panics when its menu is drawn.
+/// Runs a player with an invalid node selected, which panics when that node is killed.
 #[test]
 #[ignore = "no check: the next test looks at this process"]
 fn panics_in_the_player() {
@@ -277,12 +277,11 @@ fn panics_in_the_player() {
         theme,
         (80, 24),
     );
-    model.show_stage(false);
     model.node = 1000;
     show(&mut Session::new(AnyScreen::Run(Box::new(model)), Box::new(()))).expect("a terminal");
 }
 
-/// The panic happens while drawing. Its message must appear after the terminal has been restored.
+/// The message of a panic must appear after the terminal has been restored.
 #[test]
 #[ignore = "needs script: .ci/run servers"]
 fn restores_the_terminal_after_a_panic() {
@@ -291,10 +290,9 @@ fn restores_the_terminal_after_a_panic() {
     let me = std::env::current_exe().expect("this program");
     let test = "learn::tui::terminal::panics_in_the_player --exact --ignored --nocapture";
     let mut script = on_terminal(&format!("env {CHILD}=1 {} {test}", me.display()), &out);
-    let drawn =
-        wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("Nodes and time"));
+    let drawn = wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("Hash slots"));
     assert!(drawn, "{}", text(&out));
-    press(&mut script, "!");
+    press(&mut script, "\u{18}");
     let ended = wait_for_exit(&mut script);
     let screen = text(&out);
     assert!(ended, "it does not end: {screen}");

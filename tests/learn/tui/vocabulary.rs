@@ -1,16 +1,11 @@
-//! The words behind Tab: they suit the kind of deployment, and they agree with what is shown.
+//! The words of every figure suit the kind of deployment.
 
 use std::path::Path;
 
 use engine::base::Lang;
-use engine::trace::{Fact, HostId, Level};
-use engine::world::probe::view::Observer;
-use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::tui::Overlay;
-use slotscope::internal::tui::Panel;
 use slotscope::tui::Model;
 
-use super::{go, key, line, play, screen, settle, type_keys};
+use super::{go, line, play, screen, settle};
 
 const CLUSTER: &str = "@/cluster/sandbox.toml";
 const SENTINEL: &str = "@/sentinel/sandbox.toml";
@@ -29,20 +24,14 @@ fn cluster_words(text: &str) -> Vec<&'static str> {
     found
 }
 
-/// Returns every panel and popup at this moment, and all events so far.
+/// Returns the screen with every figure at this moment.
 fn everything(model: &mut Model) -> Vec<String> {
-    let mut texts = Vec::new();
-    for panel in Panel::of(model) {
-        model.show_panel(panel);
+    let mut texts = vec![screen(model)];
+    for figure in model.figures() {
+        model.show_figure(figure);
         settle(model);
         texts.push(screen(model));
     }
-    for overlay in [Overlay::Help(0), Overlay::Help(1), Overlay::Acts, Overlay::Panels] {
-        model.overlay = overlay;
-        texts.push(screen(model));
-    }
-    model.overlay = Overlay::None;
-    texts.extend(model.record().iter().map(|event| model.words(event)));
     texts
 }
 
@@ -51,13 +40,13 @@ fn survey(mut model: Model) -> Vec<String> {
     model.size = (200, 110);
     let mut texts = everything(&mut model);
     go(&mut model, 1_000);
-    type_keys(&mut model, "1K");
+    line(&mut model, "kill n1");
     line(&mut model, "help");
     for (ms, lang) in [(6_100, Lang::En), (6_200, Lang::Zh), (12_000, Lang::En)] {
         go(&mut model, ms);
         model.lang = lang;
-        for observer in [Observer::Truth, Observer::Node(HostId(model.nodes() as u32 - 1))] {
-            model.observer = observer;
+        for observer in [None, Some(model.nodes() - 1)] {
+            model.look_through(observer);
             texts.extend(everything(&mut model));
         }
     }
@@ -97,50 +86,5 @@ fn only_a_cluster_has_the_words_of_cluster() {
         assert!(found.is_empty(), "{:#?}", &found[..found.len().min(20)]);
     }
     let of_cluster = everything(&mut play(CLUSTER)).concat();
-    assert!(cluster_words(&of_cluster).len() >= 4, "the search finds the words where they are");
-}
-
-#[test]
-fn headlines_leave_out_the_formation_and_successful_writes() {
-    let mut model = play(CLUSTER);
-    go(&mut model, 2_000);
-    let formed = model.timeline().formed_at().expect("formed");
-    let noise = |model: &Model| {
-        let events = || model.listed.iter().map(|&i| &model.record()[i]);
-        let writes = events().any(|e| matches!(e.fact, Fact::WriteAccepted { .. }));
-        (events().any(|e| e.at < formed), writes)
-    };
-    assert_eq!(noise(&model), (false, false));
-    type_keys(&mut model, "M");
-    assert_eq!((model.filter.level, noise(&model)), (Level::Notice, (true, true)));
-}
-
-#[test]
-fn nodes_with_different_states_do_not_agree() {
-    let mut model = play(CLUSTER);
-    model.show_panel(Panel::Beliefs);
-    go(&mut model, 1_000);
-    assert!(screen(&model).contains("all running nodes agree"), "{}", screen(&model));
-    assert!(screen(&model).contains("M2 master with epoch 2"), "{}", screen(&model));
-    // A master that has just restarted reports `fail` for two seconds.
-    line(&mut model, "restart n1");
-    go(&mut model, 2_500);
-    assert!(screen(&model).contains("they report different states"), "{}", screen(&model));
-}
-
-#[test]
-fn the_first_page_of_the_help_is_for_newcomers() {
-    let mut model = play(CLUSTER);
-    model.size = (80, 24);
-    type_keys(&mut model, "?");
-    assert!(screen(&model).contains("kill the selected node"), "{}", screen(&model));
-    assert!(
-        screen(&model).contains("Press ↓ for all keys") && !screen(&model).contains("serverCron")
-    );
-    let mut rest = String::new();
-    for _ in 0..12 {
-        key(&mut model, KeyCode::PageDown);
-        rest += &screen(&model);
-    }
-    assert!(rest.contains("serverCron") && screen(&model).contains("replication"), "{rest}");
+    assert!(cluster_words(&of_cluster).len() >= 2, "the search finds the words where they are");
 }

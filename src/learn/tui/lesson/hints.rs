@@ -1,6 +1,6 @@
 //! The row of keys below a lesson's card.
 
-use super::{LessonPlayer, Stage, wrap::width};
+use super::{LessonPlayer, wrap::width};
 use crate::learn::player::path::{CardBlock, LessonInput};
 use engine::base::{Localized, localized};
 
@@ -22,8 +22,12 @@ impl LessonPlayer {
 
 /// Returns the keys that matter now, each with what it does.
 pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
-    if let Some(line) = player.typed_line() {
-        return console_hints(player, line);
+    if player.is_typing() {
+        return vec![
+            player.hint("enter", localized("send", "发送")),
+            player.hint("tab", localized("complete", "补全")),
+            player.hint("esc", localized("clear", "清空")),
+        ];
     }
     let mut keys = button_hints(player);
     for block in &player.card.blocks {
@@ -37,7 +41,7 @@ pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
             }
             CardBlock::Field { is_number: false, .. } => {
                 remove_back_key(&mut keys);
-                keys.push(player.hint("ctrl-u", localized("clear the key", "清空")));
+                keys.push(player.hint("^U", localized("clear the key", "清空")));
                 return keys;
             }
             _ => {}
@@ -49,24 +53,12 @@ pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     keys
 }
 
-fn console_hints(player: &LessonPlayer, line: &str) -> Vec<KeyHint> {
-    let mut keys = if line.trim().is_empty() {
-        button_hints(player)
-    } else {
-        vec![player.hint(key_of(&LessonInput::Enter), localized("send", "发送"))]
-    };
-    remove_back_key(&mut keys);
-    keys.push(player.hint("tab", localized("complete", "补全")));
-    keys.push(player.hint("esc", localized("more keys", "其他按键")));
-    keys
-}
-
 fn key_of(input: &LessonInput) -> &'static str {
     match input {
         LessonInput::Back => "←",
-        LessonInput::Exercise => "ctrl-r",
-        LessonInput::Core => "ctrl-n",
-        LessonInput::Save => "ctrl-s",
+        LessonInput::Exercise => "^E",
+        LessonInput::Core => "^N",
+        LessonInput::Save => "^S",
         _ => "enter",
     }
 }
@@ -93,10 +85,10 @@ fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
 fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
     let card = &player.card;
     if card.has_console {
-        keys.insert(AFTER_ENTER, player.hint(":", localized("type a command", "输入命令")));
+        remove_back_key(keys);
     }
-    if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
-        keys.push(player.hint(":", localized("command", "命令")));
+    if player.model.is_reading_replies() {
+        keys.insert(AFTER_ENTER, player.hint("esc", localized("close", "关闭")));
     }
     if player.model.playing {
         keys.insert(AFTER_ENTER, player.hint("space", localized("pause", "暂停")));
@@ -104,10 +96,11 @@ fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
         keys.insert(AFTER_ENTER, player.hint("space", localized("play", "播放")));
     }
     if !card.cue.is_blind {
-        keys.push(player.hint("tab", localized("details", "详情")));
+        keys.push(player.hint("tab", localized("figure", "换图")));
     }
     keys.push(player.hint("?", localized("help", "帮助")));
-    keys.push(player.hint("q", localized("leave", "离开")));
+    let leave = if player.model.prompt_line().is_some() { "quit" } else { "q" };
+    keys.push(player.hint(leave, localized("leave", "离开")));
 }
 
 /// Drops keys from the end until the row fits. The first and the last one always stay.

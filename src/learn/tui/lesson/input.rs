@@ -7,30 +7,14 @@ use ratatui::layout::Position;
 
 use super::{LOCK_TIME, LessonPlayer, Stage};
 use crate::learn::player::path::{CardBlock, LessonInput, Stop};
-use crate::learn::tui::keys::{self, Action, Group, KEYMAP};
-use crate::learn::tui::model::{Msg, Overlay, update};
-use crate::learn::tui::{panel::Panel, stage};
+use crate::learn::tui::keys::{self, Action};
+use crate::learn::tui::model::{Msg, update};
+use crate::learn::tui::stage;
 use engine::base::Dur;
 
 impl LessonPlayer {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
-        if let Some(input) = self.control_input(key) {
-            self.press(input);
-            return;
-        }
-        if key.code == KeyCode::Enter && self.typed_line().is_some_and(|it| it.trim().is_empty()) {
-            self.enter();
-            return;
-        }
-        if key.code == KeyCode::PageDown && self.takes_page_keys() && !self.has_long_reply() {
-            self.enter();
-            return;
-        }
-        if key.code == KeyCode::PageUp && self.takes_page_keys() && !self.has_own_replies() {
-            self.back();
-            return;
-        }
-        if self.model.overlay != Overlay::None {
+        if self.is_typing() || self.model.overlay().is_some() {
             self.send_to_model(key);
             return;
         }
@@ -42,30 +26,35 @@ impl LessonPlayer {
                 // The learner may confirm the digit with Enter.
                 self.locked_for = LOCK_TIME;
             }
-            return;
-        }
-        if let Some(c) = self.first_of_command(key) {
+        } else if let Some(action) = keys::action(key) {
+            self.handle_shortcut(action, key);
+        } else if key.code.is_char('q') && self.model.prompt_line().is_none() {
+            self.quit = true;
+        } else if keys::typed_char(key).is_some() {
+            self.reopen_exercise();
             if self.takes_commands() {
-                self.model.open_console(c.into());
+                self.send_to_model(key);
             }
-            return;
         }
-        self.handle_shortcut(key);
     }
 
-    /// Whether PgDn and PgUp, which presentation clickers send, may move through the lesson.
-    fn takes_page_keys(&self) -> bool {
-        let is_idle = self.model.overlay == Overlay::None || self.typed_line() == Some("");
-        is_idle && self.model.shows_stage()
+    pub(super) fn is_typing(&self) -> bool {
+        self.model.prompt_line().is_some_and(|line| !line.is_empty())
+    }
+
+    /// Leaves the result of a failed check, because the learner begins the next command.
+    fn reopen_exercise(&mut self) {
+        if self.current_stage() == Stage::Advice && !self.path.clock().is_playing() {
+            self.press(LessonInput::Enter);
+        }
     }
 
     fn has_own_replies(&self) -> bool {
-        let shows_console = self.typed_line().is_some() || self.model.panel == Panel::Console;
-        shows_console && !self.model.transcript().is_empty()
+        self.model.prompt_line().is_some() && !self.model.transcript().is_empty()
     }
 
     fn has_long_reply(&self) -> bool {
-        self.has_own_replies() && (self.model.scroll > 0 || stage::overflow(&self.model) > 0)
+        self.has_own_replies() && (self.model.scroll() > 0 || stage::overflow(&self.model) > 0)
     }
 
     /// Pastes into the card's field, or else into the console.
@@ -74,88 +63,44 @@ impl LessonPlayer {
             self.press(LessonInput::Type(format!("{}{}", self.path.typed(), pasted.trim())));
             return;
         }
-        if self.current_stage() == Stage::Advice && !self.path.clock().is_playing() {
-            self.press(LessonInput::Enter);
-        }
+        self.reopen_exercise();
         if self.takes_commands() {
             self.model.paste(pasted);
         }
     }
 
-    /// Returns the input for a key that works even while the console is open.
-    fn control_input(&self, key: KeyEvent) -> Option<LessonInput> {
-        if !key.modifiers.contains(KeyModifiers::CONTROL) {
-            return None;
-        }
-        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
-        match key.code {
-            KeyCode::Char('r') if self.path.stop() == Stop::Exercise => Some(LessonInput::Exercise),
-            KeyCode::Char('n') if offers_core => Some(LessonInput::Core),
-            _ => None,
-        }
-    }
-
-    fn handle_shortcut(&mut self, key: KeyEvent) {
+    fn handle_shortcut(&mut self, action: Action, key: KeyEvent) {
         let is_exercise = self.path.stop() == Stop::Exercise;
-        let is_checked = is_exercise && !self.card.has_console;
         let is_question = matches!(self.current_stage(), Stage::Ask(_));
-        match key.code {
-            KeyCode::Char(c) if is_checked && c.is_alphanumeric() && c != 'q' => {
-                self.type_after_check(c, key.modifiers);
-            }
+        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
+        match action {
             // The learner may be trying to move the cursor.
-            KeyCode::Left | KeyCode::Right if self.has_text_field() => {}
-            KeyCode::Enter => self.enter(),
-            KeyCode::Char(' ') if self.is_at_stop() => self.enter(),
-            KeyCode::Esc if is_question && self.model.shows_stage() => {
+            Action::Back | Action::Forward if self.has_text_field() => {}
+            Action::Proceed if self.model.time_of_row().is_some() && !self.is_view_only() => {
+                self.send_to_model(key)
+            }
+            Action::Proceed => self.enter(),
+            Action::PlayPause if self.is_at_stop() => self.enter(),
+            Action::Close if is_question && !self.model.has_something_open() => {
                 self.press(LessonInput::Skip)
             }
-            KeyCode::Left if !is_exercise => self.back(),
-            KeyCode::Right if !is_exercise => self.enter(),
-            _ => self.run_binding(key),
-        }
-    }
-
-    /// Handles a letter while the result of a check is shown. The learner may still be typing a
-    /// command, so it is no shortcut. If the check has failed, it begins the next command.
-    fn type_after_check(&mut self, letter: char, modifiers: KeyModifiers) {
-        let is_unsolved = !self.path.clock().is_playing() && !self.path.has_passed();
-        if is_unsolved && letter.is_ascii_lowercase() && !modifiers.contains(KeyModifiers::CONTROL)
-        {
-            self.press(LessonInput::Enter);
-            self.model.open_console(letter.into());
+            Action::Back if !is_exercise => self.back(),
+            Action::Forward if !is_exercise => self.enter(),
+            // Presentation clickers send PgDn and PgUp.
+            Action::ScrollDown if !self.has_long_reply() => self.enter(),
+            Action::ScrollUp if !self.has_own_replies() => self.back(),
+            Action::Exercise => self.press(LessonInput::Exercise),
+            Action::NextCoreLesson if offers_core => self.press(LessonInput::Core),
+            Action::Advice => self.press(LessonInput::Hint),
+            Action::Save if self.card.report.is_some() => self.save_report(),
+            _ if self.allows(action) => self.send_to_model(key),
+            _ => {}
         }
     }
 
     fn has_text_field(&self) -> bool {
         let mut blocks = self.card.blocks.iter();
         blocks.any(|block| matches!(block, CardBlock::Field { is_number: false, .. }))
-    }
-
-    fn run_binding(&mut self, key: KeyEvent) {
-        let Some(action) = keys::action(key) else { return };
-        match action {
-            Action::LessonUp => self.back(),
-            Action::LessonDown => self.enter(),
-            Action::Save if self.card.report.is_some() => self.save_report(),
-            Action::LessonOn => self.press(LessonInput::Exercise),
-            Action::LessonCheck => self.press(LessonInput::Check),
-            Action::LessonHint => self.press(LessonInput::Hint),
-            Action::LessonShow => self.press(LessonInput::Solution),
-            _ if self.allows(action) => self.send_to_model(key),
-            _ => {}
-        }
-    }
-
-    /// Returns the letter or digit with which the learner begins a command. They are keys only in
-    /// the details, and in an exercise whose console has been closed.
-    fn first_of_command(&self, key: KeyEvent) -> Option<char> {
-        let is_held = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
-        let is_named = matches!(keys::action(key), Some(Action::Quit | Action::LessonOn));
-        if is_held || is_named || !self.model.shows_stage() || self.path.stop() == Stop::Exercise {
-            return None;
-        }
-        key.code.as_char().filter(|c| c.is_alphanumeric())
     }
 
     fn send_to_model(&mut self, key: KeyEvent) {
@@ -196,20 +141,20 @@ impl LessonPlayer {
 
     /// Returns the input for a key that works the card's choices, field or dial.
     fn card_input(&self, key: KeyEvent) -> Option<LessonInput> {
+        if self.model.has_rows() && matches!(key.code, KeyCode::Up | KeyCode::Down) {
+            return None;
+        }
         self.card.blocks.iter().find_map(|block| block_input(block, key))
     }
 
     fn allows(&self, action: Action) -> bool {
         match action {
-            Action::Quit | Action::Help | Action::LessonWords | Action::Lessons => true,
+            Action::Quit | Action::Help | Action::Close => true,
+            Action::ScrollUp | Action::ScrollDown | Action::Up | Action::Down => true,
             Action::PlayPause => !self.is_view_only() || self.path.clock().is_playing(),
-            Action::Console => self.takes_commands(),
-            Action::GoTo | Action::Faster | Action::Slower => !self.is_view_only(),
+            Action::Faster | Action::Slower => !self.is_view_only(),
             _ if self.card.cue.is_blind => false,
-            _ if self.is_view_only() => {
-                KEYMAP.iter().any(|b| b.action == action && Group::looks(b.group))
-            }
-            _ => true,
+            _ => action.only_looks() || !self.is_view_only(),
         }
     }
 
@@ -226,7 +171,7 @@ impl LessonPlayer {
     fn mouse_above_card(&mut self, mouse: MouseEvent) {
         if !self.is_view_only() && !self.card.cue.is_blind {
             update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
-        } else if is_click(mouse) && self.model.shows_stage() && !self.model.playing {
+        } else if is_click(mouse) && !self.model.playing {
             self.model.pick_packet_at(Position { x: mouse.column, y: mouse.row });
         }
     }

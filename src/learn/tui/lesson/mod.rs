@@ -19,10 +19,10 @@ use ratatui::Frame;
 use ratatui::crossterm::event::{Event as TermEvent, KeyEventKind};
 
 use self::{panel::CardLayout, progress::Mark};
-use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
+use super::model::{Model, Msg, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
-use super::view::{sanitize, too_small, view};
+use super::view::{help, sanitize, too_small, view};
 use crate::learn::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop,
 };
@@ -180,6 +180,7 @@ impl LessonPlayer {
         }
         view(&self.model, frame);
         panel::draw(self, frame);
+        help::draw(&self.model, frame, frame.area());
         sanitize(frame.buffer_mut());
     }
 
@@ -232,11 +233,8 @@ impl LessonPlayer {
 
     /// Whether the lesson rests at a stop that is about the heartbeat.
     fn repeats_heartbeat(&self) -> bool {
-        let is_reading = !self.model.playing && self.model.overlay == Overlay::None;
-        is_reading
-            && !self.model.is_still
-            && self.model.shows_stage()
-            && self.card.cue.heartbeat().is_some()
+        let is_reading = !self.model.playing && self.model.overlay().is_none();
+        is_reading && !self.model.is_still && self.card.cue.heartbeat().is_some()
     }
 
     fn has_next_page(&self) -> bool {
@@ -263,23 +261,15 @@ impl LessonPlayer {
         if !stays {
             self.scroll = 0;
             self.model.note = None;
-            self.model.show_stage(true);
+            self.model.reset_view();
             // Outside the exercise, the learner may have left the stop's moment or changed the run.
             if self.path.clock() != before || self.path.stop() != Stop::Exercise {
                 self.restart_motion();
             }
         }
         self.refresh();
-        self.open_or_close_console();
-    }
-
-    fn open_or_close_console(&mut self) {
-        if self.card.has_console && self.model.overlay == Overlay::None {
-            self.model.overlay = Overlay::Asking(Ask::Console, String::new());
-            self.model.playing = false;
-        } else if !self.card.has_console && self.typed_line().is_some() {
-            self.model.overlay = Overlay::None;
-        }
+        self.model.dismiss_prompt();
+        self.model.playing &= !self.card.has_console;
     }
 
     /// Writes the result of an exam to a new file in the working directory.
@@ -289,14 +279,6 @@ impl LessonPlayer {
             Ok(file) => tr!(self.lang, "Saved as {file}", "已保存为 {file}"),
             Err(why) => why.to_string_in(self.lang),
         });
-    }
-
-    /// Returns the console's line, if the console is open.
-    fn typed_line(&self) -> Option<&str> {
-        match &self.model.overlay {
-            Overlay::Asking(Ask::Console, line) => Some(line),
-            _ => None,
-        }
     }
 
     /// Sends the model to the path's clock, in a new run if necessary.
@@ -392,8 +374,8 @@ impl LessonPlayer {
             self.card.text(&unkept, Ink::Bad);
         }
         self.model.cue = self.card.cue.clone();
+        self.model.hide_prompt(!self.card.has_console);
         self.layout = CardLayout::of(self);
-        self.model.only_looked_at = self.is_view_only();
         self.model.reserve_card_rows(self.layout.height);
         update(&mut self.model, Msg::resize(self.size));
     }
@@ -442,8 +424,7 @@ impl Screen for LessonPlayer {
     }
 
     fn player(&mut self) -> Option<&mut Model> {
-        let is_open = !self.is_view_only() && !self.card.cue.is_blind;
-        is_open.then_some(&mut self.model)
+        Some(&mut self.model)
     }
 
     fn theme(&self) -> Theme {

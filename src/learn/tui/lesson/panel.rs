@@ -9,7 +9,6 @@ use super::wrap::{fold, width, wrap};
 use super::{LessonPlayer, Stage};
 use crate::learn::player::path::{CardBlock, CardChoice, Stop, TextPiece};
 use crate::learn::player::stage::Span;
-use crate::learn::tui::layout::LEAST_ROWS;
 use crate::learn::tui::stage;
 use crate::learn::tui::theme::{Ink, prose};
 use crate::learn::tui::view::clear;
@@ -93,7 +92,6 @@ impl CardRoom {
         let columns = usize::from(width).saturating_sub(2).clamp(20, MAX_LINE_WIDTH);
         let is_spacious = height >= SPACIOUS_HEIGHT;
         let above = match player.current_stage() {
-            _ if !player.model.shows_stage() => LEAST_ROWS,
             // A summary can be read page by page, but a script cannot.
             Stage::Summary => stage::cast_end(&player.model),
             _ => STAGE_ROWS,

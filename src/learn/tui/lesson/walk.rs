@@ -146,7 +146,9 @@ fn set_up_picture(player: &mut LessonPlayer, picture: &Picture) {
     model.reserve_card_rows(EMPTY_CARD_ROWS);
     model.seek(at);
     settle(model);
-    for key in picture.keys.chars() {
+    model.hide_prompt(true);
+    // Earlier releases had letters as shortcuts. Now they would only be typed.
+    for key in picture.keys.chars().filter(|key| !key.is_alphanumeric()) {
         press(model, key);
         settle(model);
     }

@@ -1,10 +1,10 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
-use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
+use super::{Accounts, Model, time::SeekGoal};
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::PromptConnection;
-use crate::learn::player::{adviser, branches, transcript::transcript};
-use crate::learn::tui::{layout::areas, panel::Panel, stage, view, words::localized};
+use crate::learn::player::{adviser, branches, slot_lookup};
+use crate::learn::tui::words::localized;
 use crate::scenario::console::{self, Request, checks, files, shell, steps};
 use engine::base::{Dur, Error, Id, SimTime, error, text};
 use engine::trace::HostId;
@@ -29,17 +29,13 @@ impl Model {
         let line = &*self.secrets.in_line(line);
         self.follow_redirection();
         self.history.add(line);
-        self.derived.invalidate();
-        if self.panel == Panel::Console || self.shows_stage() {
-            self.scroll = 0;
-        }
+        self.close_replies();
         if adviser::is_request(line) {
             self.ask_for_advice();
         } else if Coach::understands(line) {
             self.ask_coach(line)?;
         } else if line.trim() == "clear" {
             self.connection.clear(&self.timeline);
-            self.printed.clear();
         } else if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
             self.print(line, files?);
         } else {
@@ -79,20 +75,19 @@ impl Model {
             Request::Do(actions) => {
                 self.follow_command(&actions);
                 // The output of `--cluster` ends with its result.
-                self.playback.is_reply_due = !line.contains("--cluster");
+                self.replies.starts_at_top = !line.contains("--cluster");
                 self.apply_checked(actions)?;
             }
             Request::GoTo(time) => self.go_to(&time)?,
-            Request::When { .. } | Request::Slot(_) if self.cue.is_blind => {
+            Request::Slot(_) if self.cue.is_blind => {
                 return Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"));
             }
-            Request::When { believer, about, opinion } => {
-                self.jump_to_opinion(believer, about, opinion)
+            Request::Slot(slot) => {
+                self.print(line, slot_lookup::look_up(self.timeline().world(), &slot, self.lang)?)
             }
-            Request::Slot(slot) => self.choose_slot(&slot)?,
             Request::Save(file) => self.save(&file)?,
             Request::Name(name) => self.futures[self.future].name = name,
-            Request::Steps => self.overlay = Overlay::Steps,
+            Request::Steps => self.print(line, self.step_lines()),
             Request::Help => self.print(line, console::help(self.is_cluster(), self.lang)),
         }
         Ok(())
@@ -113,26 +108,12 @@ impl Model {
         }
     }
 
-    /// Adds a built-in command and its output to the console, and scrolls to the command. They
-    /// replace earlier such output at the same moment.
-    fn print(&mut self, command: &str, mut lines: Vec<String>) {
-        lines.insert(0, command.trim().to_string());
-        self.show_panel(Panel::Console);
-        let now = self.now();
-        self.printed.retain(|(at, _)| *at != now);
-        self.printed.extend(lines.iter().map(|line| (now, line.clone())));
-        self.scroll = if self.shows_stage() {
-            stage::overflow(self)
-        } else {
-            view::console::overflow(&lines, areas(self).panel())
-        };
-    }
-
     /// Applies the actions of a console line, and says why if some of them would do nothing.
     fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
         let checked = checks::check_faults(self.timeline.world(), actions, self.lang)?;
         if !checked.actions.is_empty() {
             self.apply_actions(checked.actions);
+            self.replies.is_awaited = true;
             self.wait_for_reply();
         }
         if !checked.needless.is_empty() {
@@ -150,7 +131,6 @@ impl Model {
         };
         let Some(first) = actions.first() else { return };
         self.playback.goal = SeekGoal::Nothing;
-        self.events.cursor = None;
         self.stop_rehearsing();
         self.coach.close_review();
         let now = self.now();
@@ -161,7 +141,7 @@ impl Model {
             self.timeline.act(action);
         }
         let last = self.timeline.known_to();
-        self.window.extend_to(last.since(formed) + TIME_AFTER_ACTION);
+        self.length = self.length.max(last.since(formed) + TIME_AFTER_ACTION);
         self.accounts = Accounts::new(&self.timeline);
         self.reset_derived();
     }
@@ -184,22 +164,8 @@ impl Model {
         ));
     }
 
-    /// Selects a slot, given its number or a key that hashes to it.
-    pub(super) fn choose_slot(&mut self, text: &str) -> Result<(), Error> {
-        let text = text.trim();
-        if text.is_empty() {
-            return Ok(());
-        }
-        let slot = console::parse_slot(text)?;
-        self.slot = slot;
-        if text.parse::<u64>().is_err() {
-            self.notify(text!("The key {text} is in slot {slot}.", "键 {text} 在槽 {slot}。"));
-        }
-        self.show_panel(Panel::Slot);
-        Ok(())
-    }
-
     pub(super) fn kill_or_start(&mut self) {
+        self.selection.marks_node = true;
         let node = self.node_name(self.node).to_string();
         let running = !self.process().is_down();
         let action =
@@ -207,7 +173,8 @@ impl Model {
         self.apply_actions(vec![action]);
     }
 
-    pub(super) fn pause_or_resume(&mut self) {
+    pub(super) fn freeze_or_resume(&mut self) {
+        self.selection.marks_node = true;
         let node = self.node_name(self.node).to_string();
         match self.process() {
             Process::Paused => self.apply_actions(vec![Action::Resume { node }]),
@@ -216,26 +183,8 @@ impl Model {
         }
     }
 
-    fn process(&self) -> Process {
+    /// Returns the state of the selected node.
+    pub(crate) fn process(&self) -> Process {
         self.timeline.world().process(HostId::new(self.node))
-    }
-
-    /// Returns the console transcript up to the current time, including `help` output. The flag is
-    /// true for lines that the user typed.
-    pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
-        let mut out = transcript(&self.timeline, self.lang);
-        let printed = self.printed.iter().filter(|(at, _)| *at <= self.now());
-        out.extend(printed.map(|(at, l)| (*at, false, l.clone())));
-        out.sort_by_key(|(at, ..)| *at);
-        out
-    }
-
-    /// Opens the console with `line` prefilled.
-    pub(crate) fn open_console(&mut self, line: String) {
-        if !self.focus_prompt() {
-            self.show_panel(Panel::Console);
-        }
-        self.open_prompt(Ask::Console, line);
-        self.hold_for_overlay();
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::Model;
 use crate::learn::player::adviser::{self, AdviceQuestion, Consultation, SheetEntry};
-use crate::learn::tui::{panel::Panel, theme::Ink};
+use crate::learn::tui::theme::Ink;
 use engine::base::SimTime;
 use engine::rerun::Workers;
 
@@ -76,9 +76,7 @@ impl Model {
             }
         };
         self.seek(self.now());
-        if !self.shows_stage() {
-            self.show_panel(Panel::Console);
-        }
+        self.close_replies();
         let is_known = self.consultation().is_some_and(|known| known.is_for(&self.timeline));
         let is_begun = self.advice.job.as_ref().is_some_and(|job| job.at == question.at);
         if !is_known && !is_begun {
@@ -93,7 +91,7 @@ impl Model {
         let now = self.now();
         self.advice.job.take_if(|job| now < job.at);
         adviser::follow(&mut self.advice.consultation, &self.timeline);
-        if !self.playing || !self.shows_stage() {
+        if !self.playing {
             return;
         }
         let due = adviser::due_time(&self.timeline).filter(|due| *due <= now);

@@ -1,10 +1,8 @@
-//! Starts branches of the run, switches between them, and compares their traces.
+//! Starts branches of the run, and switches between them.
 
 use super::{Accounts, Model};
 use crate::learn::player::branches;
 use crate::learn::tui::words::{self, localized};
-use engine::base::text;
-use engine::trace::{Event, Fact};
 use engine::world::time_travel::Timeline;
 
 /// A branch of the run.
@@ -30,14 +28,6 @@ impl Model {
 
     /// Starts a new branch at the current time, leaving the existing one unchanged.
     pub(super) fn fork(&mut self, name: String) {
-        // Skip the notification while the cluster picture is visible, because it would hide the key
-        // hints.
-        if !self.shows_stage() {
-            self.notify(text!(
-                "New branch (X switches, | compares): {name}",
-                "新的分支（X 切换，| 并排比较）：{name}"
-            ));
-        }
         let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
         let parent = self.future;
         let former = &mut self.futures[parent];
@@ -75,46 +65,5 @@ impl Model {
 
     pub(super) fn next_future(&mut self) {
         self.switch_to((self.future + 1) % self.futures.len());
-    }
-}
-
-/// A row in the side-by-side view of two traces, holding the event's index in one or both of them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Row {
-    Both(usize, usize),
-    Left(usize),
-    Right(usize),
-}
-
-/// Merges two traces by time, including only events for which `shown` returns true. Equal events
-/// share a row.
-pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
-    let mut left = (0..a.len()).filter(|&i| shown(&a[i])).peekable();
-    let mut right = (0..b.len()).filter(|&j| shown(&b[j])).peekable();
-    let mut rows = Vec::new();
-    while let (Some(&i), Some(&j)) = (left.peek(), right.peek()) {
-        if a[i].at == b[j].at && a[i].host == b[j].host && is_same_fact(&a[i].fact, &b[j].fact) {
-            rows.push(Row::Both(i, j));
-            left.next();
-            right.next();
-        } else if a[i].at <= b[j].at {
-            rows.push(Row::Left(i));
-            left.next();
-        } else {
-            rows.push(Row::Right(j));
-            right.next();
-        }
-    }
-    rows.extend(left.map(Row::Left));
-    rows.extend(right.map(Row::Right));
-    rows
-}
-
-/// Returns whether two facts are equal. Commands are compared without their replies, because one of
-/// the traces may not have the reply yet.
-fn is_same_fact(a: &Fact, b: &Fact) -> bool {
-    match (a, b) {
-        (Fact::Command { text: a, .. }, Fact::Command { text: b, .. }) => a == b,
-        _ => a == b,
     }
 }

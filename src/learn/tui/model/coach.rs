@@ -2,11 +2,10 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
-use super::{Model, Overlay, time::SeekGoal};
+use super::{Model, time::SeekGoal};
 use crate::learn::player::coach::{
     ChangedRun, Coach, CoachReply, Menu, WatchedRun, line_to_own_run,
 };
-use crate::learn::tui::keys;
 use crate::scenario::Source;
 use engine::base::{Error, text};
 
@@ -31,7 +30,7 @@ impl Model {
     pub(super) fn ask_coach(&mut self, line: &str) -> Result<(), Error> {
         let run = WatchedRun { timeline: &self.timeline, accounts: &self.accounts };
         let reply = self.coach.run_line(line, run, self.source.as_ref())?;
-        self.overlay = Overlay::None;
+        self.dismiss_prompt();
         match reply {
             CoachReply::ShowMenu => {}
             CoachReply::Replay(changed) => self.begin_replay(*changed),
@@ -39,6 +38,14 @@ impl Model {
         }
         self.hold_for_overlay();
         Ok(())
+    }
+
+    /// Runs a line on behalf of a key, and shows the reason if it is refused.
+    pub(super) fn tell_coach(&mut self, line: &str) {
+        self.note = None;
+        if let Err(why) = self.ask_coach(line) {
+            self.show_error(&why);
+        }
     }
 
     /// Announces a challenge that has just been reached.
@@ -55,21 +62,13 @@ impl Model {
             CoachKey::Ignored => return false,
             CoachKey::Handled => self.note = None,
             CoachKey::Starts(goal) => self.notify(text!("Your goal: {goal}", "你的目标：{goal}")),
-            CoachKey::Runs(line) => {
-                self.note = None;
-                if let Err(why) = self.ask_coach(&line) {
-                    self.show_error(&why);
-                }
-            }
+            CoachKey::Runs(line) => self.tell_coach(&line),
         }
         self.derived.invalidate();
         true
     }
 
     fn coach_key_effect(&mut self, key: KeyEvent) -> CoachKey {
-        if let Some(line) = keys::line(key) {
-            return CoachKey::Runs(line.into());
-        }
         match self.coach.menu(self.lang) {
             Some(menu) => self.menu_key(key, menu),
             None if key.code == KeyCode::Esc && self.esc_ends_replay() => {
@@ -102,7 +101,8 @@ impl Model {
     }
 
     pub(crate) fn esc_ends_replay(&self) -> bool {
-        self.coach.is_replaying() && self.is_plain_stage() && self.overlay == Overlay::None
+        let is_idle = self.overlay.is_none() && self.prompt.line.is_empty();
+        self.coach.is_replaying() && is_idle && !self.has_something_open()
     }
 
     fn begin_replay(&mut self, ChangedRun { scenario, from, to }: ChangedRun) {

@@ -1,76 +1,47 @@
-//! Edits and submits the input line of a question or of the console.
+//! Edits the line at the prompt.
 
 use crossterm::event::Event;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tui_input::InputRequest;
 use tui_input::backend::crossterm::to_input_request;
 
-use super::{Ask, Model, Overlay};
+use super::Model;
 use crate::learn::player::adviser::Consultation;
+use crate::learn::tui::keys;
 use crate::scenario::console;
-use engine::base::{Error, text};
+use engine::base::text;
 
 const MAX_PASTED_BYTES: usize = 1_000_000;
 const MAX_PASTED_LINES: usize = 2000;
-/// The rows by which PgUp and PgDn scroll the console.
-const SCROLL_ROWS: u16 = 5;
 
 impl Model {
-    pub(super) fn open_prompt(&mut self, ask: Ask, line: String) {
-        self.prompt.after_cursor = 0;
-        self.overlay = Overlay::Asking(ask, line);
-    }
-
-    pub(super) fn question_key(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
-        match key.code {
-            KeyCode::Esc => return,
-            KeyCode::Enter => {
-                if let Err(why) = self.submit_answer(ask, line) {
-                    self.show_error(&why);
-                }
-                return;
-            }
-            _ => line = self.edited(line, key),
+    pub(super) fn prompt_key(&mut self, key: KeyEvent) {
+        let mut line = self.prompt.line.clone();
+        if line.is_empty() && keys::typed_char(key).is_some() {
+            // A command closes a popup that is only there to be read.
+            self.overlay = None;
+            self.prompt.is_called = self.prompt.is_hidden;
         }
-        self.overlay = Overlay::Asking(ask, line);
-    }
-
-    fn submit_answer(&mut self, ask: Ask, line: String) -> Result<(), Error> {
-        match ask {
-            Ask::GoTo => self.go_to(&line)?,
-            Ask::Search => {
-                self.filter.search = line;
-                self.rebuild_list();
-            }
-            Ask::Slot => self.choose_slot(&line)?,
-            Ask::Save if !line.trim().is_empty() => self.save(line.trim())?,
-            Ask::Name if !line.trim().is_empty() => {
-                self.futures[self.future].name = line.trim().to_string();
-            }
-            Ask::Save | Ask::Name | Ask::Console => {}
+        if self.overlay.is_some() || self.prompt_line().is_none() {
+            return;
         }
-        Ok(())
-    }
-
-    pub(super) fn console_key(&mut self, key: KeyEvent, mut line: String) {
-        if matches!(key.code, KeyCode::Tab | KeyCode::Up | KeyCode::Down) {
+        if matches!(key.code, KeyCode::Tab | KeyCode::Up | KeyCode::Down | KeyCode::Esc) {
             self.prompt.after_cursor = 0;
         }
         match key.code {
-            KeyCode::Esc => return,
             KeyCode::Enter => {
-                self.overlay = Overlay::Asking(Ask::Console, String::new());
-                self.run_line(&line);
+                self.submit_line();
                 return;
             }
+            KeyCode::Esc => line.clear(),
+            // Many programs open their prompt with this key.
+            KeyCode::Char(':') if line.is_empty() => {}
             KeyCode::Tab => line = self.completed(&line),
             KeyCode::Up => line = self.history.recall(-1).unwrap_or(line),
             KeyCode::Down => line = self.history.recall(1).unwrap_or(line),
-            KeyCode::PageUp => self.scroll = self.scroll.saturating_add(SCROLL_ROWS),
-            KeyCode::PageDown => self.scroll = self.scroll.saturating_sub(SCROLL_ROWS),
             _ => line = self.edited(line, key),
         }
-        self.overlay = Overlay::Asking(Ask::Console, line);
+        self.set_line(line);
     }
 
     /// Splits the input line at the cursor.
@@ -101,7 +72,7 @@ impl Model {
         editor.value().into()
     }
 
-    /// Inserts text at the cursor. In the console, each line that this completes will run in turn.
+    /// Inserts text at the cursor. Each line that this completes will run in turn.
     pub(crate) fn paste(&mut self, pasted: &str) {
         self.derived.invalidate();
         self.coach.close_menu();
@@ -115,17 +86,17 @@ impl Model {
             ));
             return;
         }
-        if !matches!(self.overlay, Overlay::Asking(..)) {
-            self.open_console(String::new());
-        }
-        let Overlay::Asking(ask, line) = self.overlay.clone() else { return };
+        self.overlay = None;
+        self.prompt.is_called = self.prompt.is_hidden;
+        let line = self.prompt.line.clone();
         let (before, after) = self.split_at_cursor(&line);
         self.prompt.after_cursor = after.chars().count();
         let text = [before, pasted, after].concat().replace("\r\n", "\n").replace('\r', "\n");
-        let text = text.replace(if ask == Ask::Console { "\\\n" } else { "\n" }, " ");
+        let text = text.replace("\\\n", " ");
         let (complete, rest) = text.rsplit_once('\n').unwrap_or(("", &text));
         self.prompt.waiting.extend(complete.lines().map(String::from));
-        self.overlay = Overlay::Asking(ask, rest.into());
+        self.set_line(rest.into());
+        self.hold_for_overlay();
     }
 
     /// Completes a line. An empty one becomes the next step of the advice, if there is any.

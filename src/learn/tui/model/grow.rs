@@ -32,7 +32,6 @@ impl Model {
         self.look_through(None);
         self.pick_packet(None);
         self.drop_advice();
-        self.events.cursor = None;
         self.derived.add_nodes(nodes.len());
         self.reset_derived();
         Ok(Some(first.greeting(&plan, self.lang)))

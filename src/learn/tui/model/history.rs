@@ -8,10 +8,6 @@ pub(super) struct LineHistory {
 }
 
 impl LineHistory {
-    pub(super) fn is_empty(&self) -> bool {
-        self.lines.is_empty()
-    }
-
     /// Records a line, unless it is empty or repeats the previous one.
     pub(super) fn add(&mut self, line: &str) {
         self.recalled = None;

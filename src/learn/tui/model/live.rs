@@ -1,6 +1,6 @@
 //! Lets the player follow a run that goes on in another process.
 
-use super::{Model, Msg, Overlay, update};
+use super::{Model, Msg, update};
 
 impl Model {
     /// Seeks to the end of the run. If the deployment is still forming, finishes forming it first.
@@ -11,10 +11,13 @@ impl Model {
         self.seek(self.end());
     }
 
-    /// Returns whether the end of the run is shown, no popup is open, and the user hasn't changed
+    /// Returns whether the end of the run is shown, the user is neither reading nor typing, and hasn't changed
     /// the run.
     pub fn is_at_end(&self) -> bool {
-        let is_idle = self.overlay == Overlay::None && !self.is_waiting();
+        let is_idle = self.overlay.is_none()
+            && self.prompt.line.is_empty()
+            && !self.is_reading_replies()
+            && !self.is_waiting();
         is_idle && self.futures.len() == 1 && self.now() >= self.end()
     }
 
@@ -23,15 +26,8 @@ impl Model {
         self.size = other.size;
         self.lang = other.lang;
         self.theme = other.theme;
-        self.observer = other.observer;
         self.node = other.node;
-        self.slot = other.slot;
-        self.panel = other.panel;
-        self.expanded = other.expanded;
-        self.scroll = other.scroll;
-        self.window.copy_zoom_from(&other.window);
-        self.filter.clone_from(&other.filter);
-        self.bookmarks.clone_from(&other.bookmarks);
+        self.selection.clone_from(&other.selection);
         self.note.clone_from(&other.note);
         self.derived.invalidate();
     }

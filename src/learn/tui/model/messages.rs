@@ -1,6 +1,8 @@
 //! The messages that the player receives, and their dispatch.
 
-use ratatui::crossterm::event::{Event as TermEvent, KeyCode, KeyEvent, KeyEventKind};
+use ratatui::crossterm::event::{
+    Event as TermEvent, KeyCode, KeyEvent, KeyEventKind, KeyModifiers,
+};
 
 use super::Model;
 use engine::base::Dur;
@@ -53,13 +55,16 @@ pub fn update(m: &mut Model, msg: Msg) {
     }
 }
 
-/// Simulates a key press. Used for screenshots and tests.
+/// Presses the key with which a terminal sends this character. Used for screenshots and tests.
 pub fn press(m: &mut Model, c: char) {
-    let code = match c {
-        '\t' => KeyCode::Tab,
-        '\n' => KeyCode::Enter,
-        '\u{1b}' => KeyCode::Esc,
-        c => KeyCode::Char(c),
+    let key = match c {
+        '\t' => KeyCode::Tab.into(),
+        '\n' => KeyCode::Enter.into(),
+        '\u{1b}' => KeyCode::Esc.into(),
+        '\u{1}'..='\u{1a}' => {
+            KeyEvent::new(KeyCode::Char((b'a' + c as u8 - 1).into()), KeyModifiers::CONTROL)
+        }
+        c => KeyCode::Char(c).into(),
     };
-    update(m, Msg::Term(TermEvent::Key(KeyEvent::from(code))));
+    update(m, Msg::Term(TermEvent::Key(key)));
 }

@@ -7,60 +7,53 @@ mod branching;
 mod coach;
 mod derived;
 mod editing;
-mod events;
 mod grow;
 mod history;
 mod input;
 mod live;
 mod messages;
+mod moments;
 mod mouse;
 mod narration;
-mod opinions;
 mod overlay;
-mod packets;
 mod picture;
 mod playback;
 mod prompt;
 mod queries;
+mod replies;
 mod saving;
-mod search;
 mod selection;
 mod shortcuts;
 mod time;
-mod totals;
 mod wait;
-mod window;
 mod wording;
 
 use std::sync::Arc;
 
-use super::{home::Offers, panel::Panel, session::ScreenRequest, theme::Theme};
+use super::{home::Offers, session::ScreenRequest, theme::Theme};
 use crate::learn::player::{coach::Coach, connection::PromptConnection, stage::Cue};
 use crate::scenario::{Lesson, lesson::Lang};
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
-use engine::world::probe::lanes::{LaneState, Lanes};
-use engine::world::probe::view::{ClusterView, Observer};
+use engine::world::probe::lanes::Lanes;
 use engine::world::{plan::Plan, time_travel::Timeline};
 
 pub use crate::learn::player::accounts::Accounts;
-pub use crate::learn::player::landmarks::is_landmark;
-pub use crate::learn::player::panels::Details;
 pub use crate::scenario::lesson::shown::SPEEDS;
-pub use branching::{Future, Row, merged};
-pub use events::Filter;
+pub use branching::Future;
 pub use messages::{Msg, press, update};
-pub use overlay::{Ask, Overlay};
+pub use overlay::Overlay;
 
 use advice::AdviceState;
 use derived::Derived;
-use events::EventList;
 use history::LineHistory;
 use narration::Narration;
 use picture::StagePicture;
 use playback::Playback;
 use prompt::Prompt;
-use window::{Window, estimated_end};
+use replies::Replies;
+use selection::Selection;
+use time::estimated_end;
 
 /// The index of real time in [`SPEEDS`].
 pub(super) const REAL_TIME: usize = 9;
@@ -83,42 +76,18 @@ pub struct Model {
     pub lesson: Option<Arc<Lesson>>,
     /// Size of the terminal in cells.
     pub size: (u16, u16),
-    /// Space that the player leaves free, as (columns on the right, rows at the bottom).
-    pub reserved: (u16, u16),
+    /// The rows at the bottom that are left to a lesson's card.
+    card_rows: u16,
     pub lanes: Lanes,
-    /// The lanes as the observer sees them. Empty when the true state is shown.
-    pub seen: Vec<Vec<(SimTime, LaneState)>>,
-    /// The observer's view at the current time.
-    pub shot: ClusterView,
-    pub details: Details,
-    /// Number of keys in each cell of the slot map.
-    pub keys_by_cell: Vec<u64>,
-    pub observer: Observer,
     /// Plan index of the selected node.
     pub node: usize,
-    /// The selected slot.
-    pub slot: u16,
     pub playing: bool,
     /// The playback speed, as an index into [`SPEEDS`].
     pub speed: usize,
     /// The time at which playback stops, if any.
     pub hold: Option<SimTime>,
-    pub filter: Filter,
-    /// Trace indices of the events shown in the event list.
-    pub listed: Vec<usize>,
     /// Whether narration is hidden because a lesson shows it.
-    pub muted: bool,
-    /// Whether a lesson has disabled the keys that seek or change the run. If so, their hints are
-    /// hidden.
-    pub only_looked_at: bool,
-    pub overlay: Overlay,
-    pub panel: Panel,
-    /// Whether the panel fills the screen.
-    pub expanded: bool,
-    /// Scroll position of the panel in lines.
-    pub scroll: u16,
-    /// The user's bookmarks, sorted by time.
-    pub bookmarks: Vec<SimTime>,
+    pub(crate) muted: bool,
     /// All branches of the run. The current branch's timeline is stored in `timeline` instead.
     pub futures: Vec<Future>,
     /// Index of the current branch.
@@ -126,8 +95,6 @@ pub struct Model {
     /// The branch being compared with the current one.
     pub other: Option<usize>,
     pub accounts: Accounts,
-    /// Output of the console's built-in commands.
-    pub printed: Vec<(SimTime, String)>,
     /// The scenario's source file, which is required to save the run.
     pub source: Option<crate::scenario::Source>,
     /// Gives typed commands the stand-ins of the scenario.
@@ -148,10 +115,14 @@ pub struct Model {
     /// The user's own run, while this player replays its faults with a change.
     own_run: Option<Box<Model>>,
     timeline: Timeline,
-    window: Window,
+    /// The time from the formation of the deployment to the end of the scenario.
+    length: Dur,
+    /// The open popup, and the lines by which it has been scrolled.
+    overlay: Option<(Overlay, u16)>,
+    selection: Selection,
+    replies: Replies,
     playback: Playback,
     narration: Narration,
-    events: EventList,
     history: LineHistory,
     prompt: Prompt,
     connection: PromptConnection,
@@ -177,48 +148,34 @@ impl Model {
     /// Creates a player for an existing timeline.
     pub fn of(timeline: Timeline, end: Dur, theme: Theme, size: (u16, u16)) -> Model {
         let seed = timeline.world().seed;
-        let shot = timeline.world().view(Observer::Truth);
         Model {
             seed,
             theme,
             lang: Lang::default(),
             lesson: None,
             size,
-            reserved: (0, 0),
+            card_rows: 0,
             accounts: Accounts::new(&timeline),
             lanes: Lanes::new(&timeline.world().plan),
             timeline,
-            seen: Vec::new(),
-            shot,
-            details: Details::default(),
-            keys_by_cell: Vec::new(),
-            observer: Observer::Truth,
             node: 0,
-            slot: 0,
             playing: false,
             speed: REAL_TIME,
             hold: None,
-            filter: Filter { level: Level::Headline, node: None, search: String::new() },
-            listed: Vec::new(),
             muted: false,
-            only_looked_at: false,
-            overlay: Overlay::None,
-            panel: Panel::Events,
-            expanded: false,
-            scroll: 0,
-            bookmarks: Vec::new(),
+            overlay: None,
             futures: vec![Future::default()],
             future: 0,
             other: None,
-            printed: Vec::new(),
             source: None,
             secrets: crate::scenario::Secrets::default(),
             named: None,
             note: None,
             quit: false,
-            window: Window::new(end),
+            length: end,
+            selection: Selection::default(),
+            replies: Replies::default(),
             playback: Playback::default(),
-            events: EventList::new(),
             history: LineHistory::default(),
             prompt: Prompt::default(),
             connection: PromptConnection::default(),

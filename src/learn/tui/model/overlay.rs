@@ -1,66 +1,44 @@
-//! Popups and prompts.
+//! The popups that are only there to be read.
 
-use crate::learn::tui::words::{self, Localized};
+use super::Model;
+use crate::learn::tui::keys::Action;
+use crate::learn::tui::view::help;
 
-/// The kind of input prompt shown at the bottom of the screen.
+/// A page is this much shorter than the screen, for the borders and an overlap.
+const PAGE_MARGIN: u16 = 4;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ask {
-    GoTo,
-    Search,
-    Slot,
-    Save,
-    Name,
-    Console,
-}
-
-impl Ask {
-    pub fn question(self) -> Localized {
-        match self {
-            Ask::GoTo => words::GO_TO,
-            Ask::Search => words::SEARCH,
-            Ask::Slot => words::SLOT,
-            Ask::Save => words::SAVE,
-            Ask::Name => words::NAME,
-            // The console displays the selected node's name instead of this prompt.
-            Ask::Console => words::ASK_CONSOLE,
-        }
-    }
-}
-
-/// A popup or an input line.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Overlay {
-    None,
-    /// The help. Position 0 is its first page, and the list of all keys starts at 1.
-    Help(u16),
-    Why,
-    Panels,
-    /// The menu of actions on the selected node.
-    Acts,
-    /// The user's actions, formatted as scenario steps.
-    Steps,
-    /// The glossary, with its scroll position in lines.
-    Glossary(u16),
-    Asking(Ask, String),
+    Help,
+    Glossary,
 }
 
-impl Overlay {
-    // Positions of `Overlay::Help`.
-    pub(crate) const FIRST_PAGE: u16 = 0;
-    pub(crate) const ALL_KEYS: u16 = 1;
-
-    /// Returns whether this overlay pauses playback so that the user doesn't miss anything. Every
-    /// overlay does, except the list of an event's causes.
-    pub(super) fn pauses_run(&self) -> bool {
-        !matches!(self, Overlay::None | Overlay::Why)
+impl Model {
+    /// Returns the open popup, and the lines by which it has been scrolled.
+    pub(crate) fn overlay(&self) -> Option<(Overlay, u16)> {
+        self.overlay
     }
 
-    pub(super) fn is_help(&self) -> bool {
-        matches!(self, Overlay::Help(_) | Overlay::Glossary(_))
+    pub(super) fn open_overlay(&mut self, overlay: Overlay) {
+        self.overlay = Some((overlay, 0));
     }
 
-    /// Returns whether letters are text or choices of a menu here.
-    pub(super) fn takes_letters(&self) -> bool {
-        matches!(self, Overlay::Asking(..) | Overlay::Panels | Overlay::Acts)
+    /// Scrolls the popup, or goes from the help to the glossary. Any other shortcut closes it.
+    pub(super) fn act_on_overlay(&mut self, action: Action) {
+        let Some((overlay, from)) = self.overlay.take() else { return };
+        let (_, height) = self.size;
+        let page = height.saturating_sub(PAGE_MARGIN);
+        let to = match action {
+            Action::Help if overlay == Overlay::Help => {
+                self.open_overlay(Overlay::Glossary);
+                return;
+            }
+            Action::Down => from + 1,
+            Action::Up => from.saturating_sub(1),
+            Action::ScrollDown => from + page,
+            Action::ScrollUp => from.saturating_sub(page),
+            _ => return,
+        };
+        self.overlay = Some((overlay, to.min(help::hidden_lines(self, overlay))));
     }
 }

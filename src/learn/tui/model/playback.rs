@@ -15,8 +15,6 @@ pub(super) struct Playback {
     pub(super) awaited: Option<AwaitedCommand>,
     /// When the hanging command was sent that the user has given up with Ctrl-C.
     pub(super) abandoned: Option<SimTime>,
-    /// Whether the reply to the latest command has yet to be shown from its first line.
-    pub(super) is_reply_due: bool,
     /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
     pub(super) lesson_speed: Option<u64>,
     /// Whether playback resumes when the popup closes.
@@ -64,7 +62,7 @@ impl Model {
     /// Starts playback. If a popup is open, playback starts when it closes.
     pub fn play(&mut self) {
         self.playing = true;
-        self.events.cursor = None;
+        self.selection.row = None;
         self.hold_for_overlay();
     }
 
@@ -73,9 +71,9 @@ impl Model {
         self.playback.lesson_speed = factor;
     }
 
-    /// Whether a popup or the console keeps the run from playing. The stage's prompt does not.
+    /// Whether a popup, or typing in a lesson, keeps the run from playing.
     pub(super) fn is_held_by_overlay(&self) -> bool {
-        self.overlay.pauses_run() && self.prompt_line().is_none()
+        self.overlay.is_some() || self.prompt.is_called
     }
 
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.

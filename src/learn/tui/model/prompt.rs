@@ -1,175 +1,129 @@
-//! The prompt below the stage of a sandbox or a scenario. While it has the focus, what the user
-//! types is a command, and the clock keeps running.
-//!
-//! Its line is that of the console, in [`Overlay::Asking`]. Lessons open the console themselves.
+//! The prompt below the stage, and the lines that wait there for their turn.
 
 use std::collections::VecDeque;
 
-use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-
-use super::{Ask, Model, Overlay};
+use super::{Model, Overlay};
 use crate::learn::player::connection::running_node;
-use crate::learn::player::pending::{changes_cluster, is_changing_cluster, is_reply_imminent};
-use crate::learn::player::transcript::{CommandStatus, exchanges};
-use crate::learn::tui::keys::{self, Binding, KEYMAP, Key};
-use crate::learn::tui::{panel::Panel, session::ScreenRequest};
-use crate::scenario::console::shell;
-use engine::base::Dur;
-use engine::base::lang::Lang;
-
-/// Words that the prompt accepts in place of a shortcut.
-const WORDS: [(&str, keys::Action); 5] = [
-    ("lessons", keys::Action::Lessons),
-    ("glossary", keys::Action::LessonWords),
-    ("undo", keys::Action::Undo),
-    ("quit", keys::Action::Quit),
-    ("exit", keys::Action::Quit),
-];
-
-/// A reply of up to this many lines fits below the stage as it is.
-const SHORT_REPLY_LINES: usize = 3;
-/// The stage keeps its size during a command that takes longer, to show what the command does.
-const QUICK_REPLY: Dur = Dur::ms(500);
+use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
+use crate::learn::tui::session::ScreenRequest;
+use engine::base::Lang;
 
 #[derive(Default)]
 pub(super) struct Prompt {
-    /// `None` if the player has no prompt.
-    focus: Option<Focus>,
-    /// Whether the reply to the latest line has yet to arrive.
-    awaits_reply: bool,
-    /// The lines that wait for an earlier one to finish, as in a shell.
-    pub(super) waiting: VecDeque<String>,
-    /// The number of characters between the cursor and the end of the input line.
-    pub(super) after_cursor: usize,
+    pub line: String,
+    /// The number of characters between the cursor and the end of the line.
+    pub after_cursor: usize,
     /// Applies the editing keys, and keeps the text that Ctrl-Y brings back.
-    pub(super) editor: tui_input::Input,
+    pub editor: tui_input::Input,
+    /// The lines that wait for an earlier one to finish, as in a shell.
+    pub waiting: VecDeque<String>,
+    /// Whether the prompt appears only when the user types, as between a lesson's exercises.
+    pub is_hidden: bool,
+    /// Whether typing has made a hidden prompt appear. The clock stands meanwhile.
+    pub is_called: bool,
 }
 
-/// What the letters of the keyboard do on the stage.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Focus {
-    Line,
-    Shortcuts,
+/// A word that is about the program rather than the run.
+#[derive(Clone, Copy)]
+enum ProgramWord {
+    Lessons,
+    Glossary,
+    Undo,
+    Quit,
+    Sandbox(usize),
+    Language(Lang),
 }
 
 impl Model {
-    /// Puts a prompt below the stage, with the focus, or takes it away.
-    pub(crate) fn show_prompt(&mut self, is_shown: bool) {
-        self.prompt.focus = is_shown.then_some(Focus::Line);
+    /// Returns the text at the prompt, or `None` while a lesson hides the prompt.
+    pub fn prompt_line(&self) -> Option<&str> {
+        (!self.prompt.is_hidden || self.prompt.is_called).then_some(&self.prompt.line)
     }
 
-    pub(crate) fn has_prompt(&self) -> bool {
-        self.prompt.focus.is_some()
-    }
-
-    /// Whether the stage is shown, and letters go to its prompt.
-    pub(crate) fn prompt_has_focus(&self) -> bool {
-        self.prompt.focus == Some(Focus::Line) && self.shows_stage()
-    }
-
-    /// Returns the text at the prompt, if it has the focus and no popup is open.
-    pub(crate) fn prompt_line(&self) -> Option<&str> {
-        match &self.overlay {
-            _ if !self.prompt_has_focus() => None,
-            Overlay::None => Some(""),
-            Overlay::Asking(Ask::Console, line) => Some(line),
-            _ => None,
+    pub(crate) fn hide_prompt(&mut self, is_hidden: bool) {
+        if is_hidden != self.prompt.is_hidden {
+            self.prompt = Prompt { is_hidden, ..Prompt::default() };
         }
     }
 
-    fn is_prompt_empty(&self) -> bool {
-        self.prompt_line().is_some_and(str::is_empty)
-    }
-
-    /// Whether a line must wait, because the deployment is not ready for it yet.
-    pub(super) fn is_forming_for_prompt(&self) -> bool {
-        self.is_forming() && self.prompt_has_focus()
-    }
-
-    /// Gives the focus to the prompt. Returns false if there is none on the screen.
-    pub(super) fn focus_prompt(&mut self) -> bool {
-        let is_shown = self.has_prompt() && self.shows_stage();
-        if is_shown {
-            self.prompt.focus = Some(Focus::Line);
-        }
-        is_shown
-    }
-
-    /// Whether Esc would switch from the prompt to shortcuts, because nothing else is open.
-    pub(crate) fn esc_leaves_prompt(&self) -> bool {
-        self.is_plain_stage() && self.is_prompt_empty()
-    }
-
-    /// Whether the stage shows the truth, with neither advice nor a long reply.
-    pub(super) fn is_plain_stage(&self) -> bool {
-        let is_plain = self.panel == Panel::Events && !self.has_advice() && self.eyes().is_none();
-        is_plain && self.shows_stage()
-    }
-
-    pub(super) fn focus_shortcuts(&mut self) {
-        self.prompt.focus = Some(Focus::Shortcuts);
-    }
-
-    /// Whether a key edits the prompt's line. All other keys are shortcuts.
-    pub(super) fn is_for_prompt(&self, key: KeyEvent) -> bool {
-        let is_held = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
-        let begins_line = !is_held && key.code.as_char().is_some_and(|c| !matches!(c, ' ' | '?'));
-        if self.prompt_line().is_none() {
-            // A command closes a popup that is only there to be read.
-            return self.prompt_has_focus() && !self.overlay.takes_letters() && begins_line;
-        }
-        if !self.is_prompt_empty() {
-            return true;
-        }
-        match key.code {
-            // Backspace must not undo an action when it is held down to empty the line.
-            KeyCode::Backspace | KeyCode::PageUp | KeyCode::PageDown => true,
-            KeyCode::Up => !self.history.is_empty(),
-            KeyCode::Tab => self.consultation().is_some_and(|it| it.next_line().is_some()),
-            _ => begins_line,
+    /// Lets a hidden prompt disappear again.
+    pub(crate) fn dismiss_prompt(&mut self) {
+        if std::mem::take(&mut self.prompt.is_called) {
+            self.set_line(String::new());
         }
     }
 
-    pub(super) fn prompt_key(&mut self, key: KeyEvent) {
-        let line = self.prompt_line().unwrap_or("").to_string();
-        self.overlay = Overlay::Asking(Ask::Console, line.clone());
-        self.derived.invalidate();
-        self.pick_packet(None);
-        if key.code == KeyCode::Enter && self.keep_for_later(&line) || self.interrupt_wait(key) {
-            return;
+    /// Puts the beginning of a line at the prompt.
+    pub(crate) fn begin_line(&mut self, line: &str) {
+        self.prompt.after_cursor = 0;
+        self.prompt.is_called = self.prompt.is_hidden;
+        self.set_line(line.into());
+        self.hold_for_overlay();
+    }
+
+    /// Replaces the text at the prompt. The list follows a search while it is typed.
+    pub(super) fn set_line(&mut self, line: String) {
+        let search = line.strip_prefix('/').filter(|_| self.has_rows());
+        if search.is_some() || self.prompt.line.starts_with('/') {
+            self.selection.search = search.unwrap_or_default().into();
+            self.selection.row = None;
         }
-        match key.code {
-            KeyCode::Enter => self.submit_line(line.trim()),
-            KeyCode::Esc => self.overlay = Overlay::None,
-            // This key opens the console elsewhere.
-            KeyCode::Char(':') if line.is_empty() => {}
-            KeyCode::PageUp if self.panel != Panel::Console => {
-                self.show_panel(Panel::Console);
-                self.scroll = 1;
+        self.prompt.line = line;
+    }
+
+    /// Runs the line at the prompt, or lets it wait for its turn.
+    pub(super) fn submit_line(&mut self) {
+        let typed = std::mem::take(&mut self.prompt.line);
+        let line = typed.trim();
+        self.note = None;
+        if line.starts_with('/') && self.has_rows() {
+            self.dismiss_prompt();
+        } else if let Some(beginning) = line.strip_suffix('\\') {
+            self.prompt.line = format!("{beginning} ");
+        } else if let Some(word) = self.program_word(line) {
+            self.dismiss_prompt();
+            self.run_program_word(word);
+        } else if self.must_queue(line) {
+            self.prompt.waiting.push_back(line.into());
+        } else {
+            self.stop_waiting();
+            self.run_line(line);
+        }
+    }
+
+    fn program_word(&self, line: &str) -> Option<ProgramWord> {
+        match line.to_ascii_lowercase().as_str() {
+            "lessons" => Some(ProgramWord::Lessons),
+            "glossary" => Some(ProgramWord::Glossary),
+            "undo" => Some(ProgramWord::Undo),
+            "q" | "quit" | "exit" => Some(ProgramWord::Quit),
+            word => {
+                let lang = Lang::ALL.into_iter().find(|lang| lang.name() == word);
+                let sandbox = self.sandbox_named(word).map(ProgramWord::Sandbox);
+                sandbox.or(lang.map(ProgramWord::Language))
             }
-            _ => self.console_key(key, line),
-        }
-        if self.is_prompt_empty() {
-            self.overlay = Overlay::None;
         }
     }
 
-    /// Keeps a line that is not ready to run: it ends in a backslash, or needs the result of the
-    /// line before it. Returns whether it does.
-    fn keep_for_later(&mut self, line: &str) -> bool {
-        if let Some(beginning) = line.trim_end().strip_suffix('\\') {
-            self.overlay = Overlay::Asking(Ask::Console, format!("{beginning} "));
-            return true;
+    fn run_program_word(&mut self, word: ProgramWord) {
+        let request = &mut self.navigation.request;
+        match word {
+            ProgramWord::Lessons => *request = Some(ScreenRequest::List),
+            ProgramWord::Sandbox(entry) => *request = Some(ScreenRequest::Open(entry)),
+            ProgramWord::Language(lang) => *request = Some(ScreenRequest::Language(lang)),
+            ProgramWord::Glossary => self.open_overlay(Overlay::Glossary),
+            ProgramWord::Undo => self.undo(),
+            ProgramWord::Quit => self.quit = true,
         }
+    }
+
+    /// Whether a line needs the result of the line before it.
+    fn must_queue(&self, line: &str) -> bool {
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
-        let is_early = line.contains("redis-") && is_changing_cluster(&self.timeline);
-        let is_due = !self.playing || !is_early && !is_reply_imminent(&self.timeline);
-        if is_due && self.prompt.waiting.is_empty() || self.binding_for(line.trim()).is_some() {
-            return false;
-        }
-        self.prompt.waiting.push_back(line.trim().into());
-        self.overlay = Overlay::None;
-        true
+        let is_early = line.contains("redis-") && is_changing_cluster(self.timeline());
+        let is_running = self.playing && self.playback.awaited.is_none();
+        !self.prompt.waiting.is_empty()
+            || is_running && (is_early || is_reply_imminent(self.timeline()))
     }
 
     /// Returns the number of lines that wait for an earlier one.
@@ -181,7 +135,8 @@ impl Model {
         if self.prompt.waiting.is_empty() || self.is_waiting() || self.playback.awaited.is_some() {
             return false;
         }
-        !self.playing || !is_changing_cluster(&self.timeline) && !is_reply_imminent(&self.timeline)
+        let timeline = self.timeline();
+        !self.playing || !is_changing_cluster(timeline) && !is_reply_imminent(timeline)
     }
 
     /// Runs the next waiting line, if its turn has come.
@@ -189,91 +144,19 @@ impl Model {
         if self.is_line_due()
             && let Some(line) = self.prompt.waiting.pop_front()
         {
-            self.run_from_prompt(&line);
+            self.run_line(&line);
         }
     }
 
     /// Returns the node that gets a command which names none. On a blind stage, leaving a dead node
     /// would give it away.
     pub(crate) fn prompt_node(&self) -> usize {
-        if self.cue.is_blind { self.node } else { running_node(self.timeline.world(), self.node) }
+        if self.cue.is_blind { self.node } else { running_node(self.timeline().world(), self.node) }
     }
 
     pub(super) fn follow_redirection(&mut self) {
         if let Some(node) = self.connection.take_redirection(&self.timeline) {
             self.select(node);
-        }
-    }
-
-    fn submit_line(&mut self, line: &str) {
-        self.note = None;
-        self.overlay = Overlay::None;
-        if let Some(Key(code, modifiers)) = self.shortcut_for(line) {
-            self.handle_shortcut(KeyEvent::new(code, modifiers));
-            return;
-        }
-        if let Some(entry) = self.sandbox_named(line) {
-            self.navigation.request = Some(ScreenRequest::Open(entry));
-            return;
-        }
-        if let Some(lang) = Lang::ALL.into_iter().find(|lang| lang.name() == line) {
-            self.navigation.request = Some(ScreenRequest::Language(lang));
-            return;
-        }
-        // The console stays open if the line leads to the details.
-        self.overlay = Overlay::Asking(Ask::Console, String::new());
-        self.run_from_prompt(line);
-    }
-
-    fn run_from_prompt(&mut self, line: &str) {
-        let actions = self.timeline.actions().len();
-        if self.shows_stage() && !shell::is_blank(line) {
-            self.show_panel(Panel::Events);
-        }
-        self.run_line(line);
-        self.prompt.awaits_reply |= self.timeline.actions().len() != actions;
-    }
-
-    /// Returns the key that a line represents: it is one of [`WORDS`], or the key's character.
-    fn shortcut_for(&self, line: &str) -> Option<Key> {
-        let binding = self.binding_for(line)?;
-        let mut keys = binding.keys.iter().copied();
-        Some(keys.find(|key| key.to_string() == line).unwrap_or(binding.keys[0]))
-    }
-
-    /// Returns the shortcut that Enter would run in place of this line.
-    pub(crate) fn binding_for(&self, line: &str) -> Option<&'static Binding> {
-        let action = match line.parse::<char>() {
-            Ok(c) => keys::action(KeyEvent::from(KeyCode::Char(c)))?,
-            Err(_) => {
-                let (_, action) = WORDS.iter().find(|(word, _)| word.eq_ignore_ascii_case(line))?;
-                *action
-            }
-        };
-        KEYMAP.iter().find(|binding| binding.action == action)
-    }
-
-    /// Makes room for the reply to the latest line, if it is long, has come at once, and tells
-    /// more than the stage does.
-    pub(super) fn unfold_long_reply(&mut self) {
-        if !self.prompt.awaits_reply {
-            return;
-        }
-        let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user);
-        let Some(latest) = latest else { return };
-        let is_quick = self.now().since(latest.at) <= QUICK_REPLY;
-        if latest.status == CommandStatus::Pending && is_quick {
-            return;
-        }
-        self.prompt.awaits_reply = false;
-        let is_long = latest.reply.len() > SHORT_REPLY_LINES;
-        let is_on_stage = match latest.status {
-            CommandStatus::Pending => true,
-            CommandStatus::Done => changes_cluster(latest.command.split(' ')),
-            CommandStatus::Failed | CommandStatus::Refused => false,
-        };
-        if is_long && !is_on_stage && self.shows_stage() {
-            self.show_panel(Panel::Console);
         }
     }
 }

@@ -53,17 +53,15 @@ impl Model {
         self.timeline.world().names.host_name(host)
     }
 
-    /// Returns the area of the screen without the reserved columns and rows.
+    /// Returns the area of the screen without a lesson's card.
     pub fn area(&self) -> Rect {
         let (width, height) = self.size;
-        let (right, below) = self.reserved;
-        Rect::new(0, 0, width.saturating_sub(right), height.saturating_sub(below))
+        Rect::new(0, 0, width, height.saturating_sub(self.card_rows))
     }
 
     /// Returns whether rows are reserved for a lesson's card, which has its own row of keys.
     pub(crate) fn has_card_below(&self) -> bool {
-        let (_, rows) = self.reserved;
-        rows > 0
+        self.card_rows > 0
     }
 
     pub fn speed_text(&self) -> String {

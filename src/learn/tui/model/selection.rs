@@ -1,108 +1,142 @@
-//! Chooses what the screen shows: the node, the observer, the panel and its scroll position.
-
-use ratatui::crossterm::event::KeyEvent;
+//! What the user has chosen to look at: the figure, its row, the node, and whose beliefs.
 
 use super::{Model, time::Towards};
-use crate::learn::tui::{keys::ArrowKey, layout::areas, panel::Panel, stage};
-use engine::trace::Level;
+use crate::learn::player::stage::{FigureRoom, ListFigure};
+use crate::scenario::lesson::main_figure::MainFigure;
+use engine::base::SimTime;
 
-/// The furthest that a panel scrolls, in lines.
-const MAX_SCROLL: i64 = 10_000;
+#[derive(Clone, Default)]
+pub(super) struct Selection {
+    pub figure: MainFigure,
+    /// The id of the selected row of a list.
+    pub row: Option<usize>,
+    pub search: String,
+    /// The node or client whose beliefs the stage shows instead of the truth.
+    pub eyes: Option<usize>,
+    /// Whether the card of [`Model::node`] is marked, because the user has picked or used it.
+    pub marks_node: bool,
+}
 
 impl Model {
-    pub(super) fn move_on_stage(&mut self, direction: ArrowKey) {
-        let mut next = stage::neighbour(self, direction);
-        // At the prompt ↑ recalls a command, so ← and → also lead to the other rows.
-        if next.is_none() && self.prompt_has_focus() {
-            next = match direction {
-                ArrowKey::Left => stage::neighbour(self, ArrowKey::Up),
-                ArrowKey::Right => stage::neighbour(self, ArrowKey::Down),
-                ArrowKey::Up | ArrowKey::Down => None,
-            };
-        }
-        if let Some(host) = next {
-            self.select_on_stage(host);
+    pub fn figure(&self) -> MainFigure {
+        self.selection.figure
+    }
+
+    pub fn show_figure(&mut self, figure: MainFigure) {
+        self.selection.figure = figure;
+        self.selection.row = None;
+        self.selection.search.clear();
+        self.close_replies();
+    }
+
+    /// Returns the figures that have something to show for this deployment.
+    pub fn figures(&self) -> Vec<MainFigure> {
+        let has_bus = self.is_cluster();
+        MainFigure::ALL.into_iter().filter(|it| has_bus || *it != MainFigure::Packets).collect()
+    }
+
+    pub(super) fn step_figure(&mut self, towards: Towards) {
+        let all = self.figures();
+        let at = all.iter().position(|figure| *figure == self.figure()).unwrap_or(0);
+        self.show_figure(all[cycle(at, all.len(), towards)]);
+    }
+
+    /// Whether a list is on the screen, so that ↑ and ↓ select its rows.
+    pub(crate) fn has_rows(&self) -> bool {
+        self.figure() != MainFigure::Failover && !self.is_reading_replies()
+    }
+
+    fn list(&self) -> Option<ListFigure> {
+        self.scene().list_figure(&self.stage_cue(FigureRoom::default()))
+    }
+
+    /// Selects a row, and pauses so that it stays where it is.
+    pub(super) fn select_row(&mut self, id: usize) {
+        self.selection.row = Some(id);
+        self.playing = false;
+    }
+
+    pub(super) fn step_row(&mut self, towards: Towards) {
+        let Some(list) = self.list() else { return };
+        let neighbour = if towards == Towards::Next { list.next } else { list.previous };
+        if let Some(id) = neighbour {
+            self.select_row(id);
         }
     }
 
-    pub(super) fn select_by_number(&mut self, key: KeyEvent) {
-        let number = key.code.as_char().and_then(|c| c.to_digit(10));
-        if let Some(i) = number.map(|n| n.saturating_sub(1) as usize)
-            && i < self.nodes()
-        {
-            if self.shows_stage() { self.select_on_stage(i) } else { self.select(i) }
-        }
+    /// Returns the time of the row that the user has selected, unless the run is already there.
+    pub(crate) fn time_of_row(&self) -> Option<SimTime> {
+        self.selection.row?;
+        let since_formed = self.list()?.selected_row()?.at?;
+        let formed = self.timeline().formed_at().unwrap_or_default();
+        Some(SimTime(formed.0.saturating_add_signed(since_formed))).filter(|at| *at != self.now())
     }
 
-    pub(super) fn cycle_level(&mut self) {
-        self.filter.level = match self.filter.level {
-            Level::Headline => Level::Notice,
-            Level::Notice => Level::Debug,
-            _ => Level::Headline,
-        };
-        self.rebuild_list();
+    pub(super) fn begin_search(&mut self) {
+        if self.figure() == MainFigure::Failover {
+            self.show_figure(MainFigure::Events);
+        }
+        self.close_replies();
+        self.begin_line(&format!("/{}", self.selection.search));
     }
 
-    pub(super) fn toggle_node_filter(&mut self) {
-        self.filter.node = if self.filter.node == Some(self.node) { None } else { Some(self.node) };
-        self.rebuild_list();
+    /// Returns the node or the client whose beliefs the stage shows.
+    pub fn eyes(&self) -> Option<usize> {
+        self.selection.eyes
     }
 
-    /// Shows a panel. It replaces the event list if there is no room for both.
-    pub fn show_panel(&mut self, panel: Panel) {
-        if self.panel != panel {
-            self.scroll = 0;
-        }
-        self.panel = panel;
-        if panel == Panel::Futures && self.other.is_none_or(|i| i == self.future) {
-            self.other = (0..self.futures.len()).rev().find(|&i| i != self.future);
-        }
+    /// Shows the beliefs of a node or a client, or the truth.
+    pub fn look_through(&mut self, host: Option<usize>) {
+        self.selection.eyes = host;
         self.derived.invalidate();
     }
 
-    pub(super) fn step_panel(&mut self, towards: Towards) {
-        let all = Panel::of(self);
-        let at = all.iter().position(|p| *p == self.panel).unwrap_or(0);
-        self.show_panel(all[cycle(at, all.len(), towards)]);
+    pub fn select(&mut self, node: usize) {
+        self.node = node.min(self.nodes().saturating_sub(1));
     }
 
-    pub(super) fn step_observer(&mut self, towards: Towards) {
-        let clients = if self.shows_stage() { self.timeline.world().plan.clients.len() } else { 0 };
-        let hosts = self.nodes() + clients;
-        // The true state comes between the last host and the first.
-        let at = self.eyes().unwrap_or(hosts);
-        let next = cycle(at, hosts + 1, towards);
-        self.look_through((next < hosts).then_some(next));
+    pub(crate) fn marks_node(&self) -> bool {
+        self.selection.marks_node
     }
 
-    pub fn select(&mut self, i: usize) {
-        self.node = i.min(self.nodes().saturating_sub(1));
-        if self.filter.node.is_some() {
-            self.filter.node = Some(self.node);
-            self.rebuild_list();
+    /// Selects a host on the stage. The view follows, and only a view can select a client.
+    pub(super) fn select_on_stage(&mut self, host: usize) {
+        if host < self.nodes() {
+            self.select(host);
+            self.selection.marks_node = true;
+        }
+        if self.eyes().is_some() || host >= self.nodes() {
+            self.look_through(Some(host));
         }
     }
 
-    /// Scrolls the panel or the list of events by a page.
-    pub(super) fn scroll_page(&mut self, towards: Towards) {
-        let areas = areas(self);
-        if self.panel == Panel::Events {
-            self.move_cursor(page(areas.log_rows.height, towards));
+    pub(super) fn step_host(&mut self, towards: Towards) {
+        let clients = self.timeline().world().plan.clients.len();
+        self.select_on_stage(match self.eyes() {
+            Some(host) => cycle(host, self.nodes() + clients, towards),
+            None => cycle(self.node, self.nodes(), towards),
+        });
+    }
+
+    /// Whether the stage shows a list, or somebody's beliefs.
+    pub(super) fn has_own_view(&self) -> bool {
+        self.figure() != MainFigure::Failover || self.eyes().is_some()
+    }
+
+    /// Takes one step back towards the plain stage.
+    pub(super) fn close_view(&mut self) {
+        if self.selection.row.is_some() || !self.selection.search.is_empty() {
+            self.show_figure(self.figure());
+        } else if self.eyes().is_some() {
+            self.look_through(None);
         } else {
-            self.scroll_panel(page(areas.panel().height, towards));
+            self.reset_view();
         }
     }
 
-    pub(super) fn scroll_panel(&mut self, by: i64) {
-        self.scroll = (i64::from(self.scroll) + by).clamp(0, MAX_SCROLL) as u16;
-    }
-
-    pub(super) fn move_cursor(&mut self, by: i64) {
-        if self.listed.is_empty() {
-            return;
-        }
-        let at = (self.current_row() as i64 + by).clamp(0, self.listed.len() as i64 - 1);
-        self.go_to_event(self.listed[at as usize]);
+    pub(crate) fn reset_view(&mut self) {
+        self.selection = Selection::default();
+        self.close_replies();
     }
 }
 
@@ -111,14 +145,5 @@ fn cycle(index: usize, len: usize, towards: Towards) -> usize {
     match towards {
         Towards::Next => (index + 1) % len,
         Towards::Previous => (index + len - 1) % len,
-    }
-}
-
-/// Returns the rows by which a page scrolls. One row stays visible.
-fn page(height: u16, towards: Towards) -> i64 {
-    let rows = i64::from(height.max(2)) - 1;
-    match towards {
-        Towards::Next => rows,
-        Towards::Previous => -rows,
     }
 }

@@ -1,22 +1,27 @@
-//! Navigation through a run: playback, seeking and bookmarks.
+//! Navigation through a run: playback and seeking.
 
-use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
+use super::{Model, narration::MIN_READING_TIME};
 use crate::learn::player::stage::rewind_to_command;
 use crate::learn::player::text::parse_time;
 use crate::learn::tui::words::localized;
 use crate::scenario::console;
 use engine::base::{Dur, Error, Id, SimTime, text};
 use engine::world::probe::view::Process;
-use engine::world::{World, plan::Action};
+use engine::world::{
+    World,
+    plan::{Action, Plan},
+};
 
-/// The seek or search that the simulation is currently working on.
+/// ← and → move by one second, or in a long run by this fraction of it.
+const SKIPS_PER_RUN: u64 = 60;
+
+/// The seek that the simulation is currently working on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum SeekGoal {
     Nothing,
     #[default]
     Formed,
     At(SimTime),
-    Find(EventSearch),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +31,7 @@ pub(super) enum Towards {
 }
 
 impl Model {
-    /// Returns whether the user is waiting for the simulation, for example during a seek or search.
+    /// Returns whether the user is waiting for the simulation, for example during a seek.
     pub fn is_waiting(&self) -> bool {
         self.playback.goal != SeekGoal::Nothing
     }
@@ -40,11 +45,11 @@ impl Model {
         self.playback.goal == SeekGoal::Formed
     }
 
-    /// Returns whether a seek or search is still in progress.
+    /// Returns whether a seek is still in progress.
     pub(super) fn is_seeking(&self) -> bool {
         !self.playing
             && self.playback.awaited.is_none()
-            && matches!(self.playback.goal, SeekGoal::At(_) | SeekGoal::Find(_))
+            && matches!(self.playback.goal, SeekGoal::At(_))
     }
 
     pub(super) fn tick(&mut self, passed: Dur) {
@@ -116,11 +121,11 @@ impl Model {
         }
     }
 
-    /// Hides the note after a few seconds of playback, because it covers the key hints in the
-    /// footer. Above the prompt, it stays until the next command.
+    /// Hides the note after a few seconds of playback in a lesson, where it covers part of the
+    /// stage. Above the prompt, it stays until the next command.
     fn expire_note(&mut self, passed: Dur) {
-        let covers_keys = self.note.is_some() && !self.prompt_has_focus();
-        if !covers_keys || !self.playing || self.playback.awaited.is_some() {
+        let is_in_the_way = self.note.is_some() && self.prompt_line().is_none();
+        if !is_in_the_way || !self.playing || self.playback.awaited.is_some() {
             self.playback.restart_note();
         } else if self.playback.show_note_for(passed) > MIN_READING_TIME {
             self.note = None;
@@ -132,7 +137,7 @@ impl Model {
         self.run_waiting_line();
         while !self.is_seeking()
             && !self.is_finishing_command()
-            && !self.is_forming_for_prompt()
+            && !self.is_forming()
             && let Some(key) = self.playback.next_key()
         {
             self.handle_key(key);
@@ -151,7 +156,6 @@ impl Model {
             SeekGoal::Formed => self.form(events),
             SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             SeekGoal::At(t) => self.run_towards(t, events),
-            SeekGoal::Find(search) => self.continue_search(search, events),
         }
         self.derived.invalidate();
         if self.timeline.record().len() > known || !self.derived.knows_roles() {
@@ -177,7 +181,6 @@ impl Model {
     fn form(&mut self, events: u64) {
         let Some(formed) = self.timeline.form_at_most(events) else { return };
         self.playback.goal = SeekGoal::Nothing;
-        self.rebuild_list();
         if !formed {
             self.notify(localized(
                 "This deployment did not form a cluster within 10 minutes.",
@@ -207,51 +210,28 @@ impl Model {
         self.playing = false;
         self.playback.is_suspended = false;
         self.playback.awaited = None;
-        self.events.cursor = None;
+        self.selection.row = None;
         self.playback.goal = SeekGoal::At(t);
     }
 
-    pub(super) fn skip(&mut self, ms: i64) {
-        let t = self.now().0.saturating_add_signed(ms * 1000);
-        self.seek(SimTime(t));
+    /// Returns the time at which the scenario ends.
+    pub fn end(&self) -> SimTime {
+        self.timeline().formed_at().unwrap_or_default() + self.length
     }
 
-    /// Seeks to event `i` and selects it.
-    pub(super) fn go_to_event(&mut self, i: usize) {
-        self.seek(self.record()[i].at);
-        self.events.cursor = Some(i);
-    }
-
-    pub(super) fn toggle_bookmark(&mut self) {
-        let now = self.now();
-        match self.bookmarks.binary_search(&now) {
-            Ok(i) => {
-                self.bookmarks.remove(i);
-                self.notify(localized("Bookmark removed.", "书签已删除。"));
-            }
-            Err(i) => {
-                self.bookmarks.insert(i, now);
-                self.notify(localized(
-                    "Bookmark set. Press ' or \" to go to the next or previous one.",
-                    "已设书签。用 ' 和 \" 在书签间跳转。",
-                ));
-            }
-        }
-    }
-
-    pub(super) fn go_to_bookmark(&mut self, towards: Towards) {
-        let now = self.now();
-        let mut all = self.bookmarks.iter();
-        let none =
-            localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
-        let nearest = match towards {
-            Towards::Next => all.find(|at| **at > now),
-            Towards::Previous => all.rfind(|at| **at < now),
+    /// Moves a little way along the run, counted from the goal of a seek that is under way.
+    pub(super) fn skip(&mut self, towards: Towards) {
+        let from = match self.playback.goal {
+            SeekGoal::At(goal) => goal,
+            _ => self.now(),
         };
-        match nearest {
-            Some(&t) => self.seek(t),
-            None => self.notify(none),
-        }
+        let step = Dur::secs((self.length.as_ms() / 1000 / SKIPS_PER_RUN).max(1));
+        let start = self.timeline().formed_at().unwrap_or_default();
+        self.seek(match towards {
+            Towards::Next if self.is_scripted() && from < self.end() => self.end().min(from + step),
+            Towards::Next => from + step,
+            Towards::Previous => SimTime(from.0.saturating_sub(step.0)).max(start.min(from)),
+        });
     }
 
     pub(super) fn go_to(&mut self, line: &str) -> Result<(), Error> {
@@ -279,4 +259,11 @@ fn has_starting_node(world: &World) -> bool {
         world.plan.nodes[host.index()].start.is_by_itself()
             && matches!(world.process(host), Process::Starting | Process::Stopped)
     })
+}
+
+/// Estimates when a scenario ends: the time of its last step, plus time to recover from it.
+pub(super) fn estimated_end(plan: &Plan) -> Dur {
+    let last = plan.steps.iter().map(|s| s.at).max().unwrap_or_default();
+    let timeout = plan.nodes.iter().map(|n| n.conf.cluster_node_timeout).max().unwrap_or(0);
+    last + Dur::ms(2 * timeout) + Dur::secs(5)
 }

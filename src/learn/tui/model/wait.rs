@@ -1,14 +1,11 @@
 //! Waits for slow commands. If the run is paused, it plays until the command finishes and then
 //! pauses again.
 
-use ratatui::crossterm::event::{KeyCode, KeyEvent};
-
-use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::SeekGoal};
+use super::{Model, REAL_TIME, SPEEDS, time::SeekGoal};
 use crate::learn::player::adviser;
-use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
+use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::learn::player::speed::Speed;
 use crate::learn::player::transcript::{CommandStatus, exchanges};
-use crate::learn::tui::stage;
 use crate::learn::tui::text::about;
 use crate::learn::tui::words::{Localized, localized};
 use engine::base::{Bilingual, Dur, SimTime, text};
@@ -149,23 +146,11 @@ impl Model {
         self.playback.awaited.is_some() && !self.playing && self.is_waiting()
     }
 
-    /// Stops waiting for a command to finish, unless the user is only typing the next one. Returns
-    /// true if the key was consumed.
-    pub(super) fn interrupt_wait(&mut self, key: KeyEvent) -> bool {
-        if let Overlay::Asking(Ask::Console, line) = &self.overlay {
-            match key.code {
-                KeyCode::Esc => {}
-                KeyCode::Enter if line.trim().is_empty() => {}
-                KeyCode::Enter => {
-                    self.end_wait(WaitEnd::NotDone);
-                    return false;
-                }
-                _ => return false,
-            }
-        }
+    /// Stops waiting for a command to finish. Returns whether the user was waiting for one.
+    pub(super) fn stop_waiting(&mut self) -> bool {
         let was_waiting = self.playback.awaited.is_some();
         self.end_wait(WaitEnd::NotDone);
-        was_waiting && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
+        was_waiting
     }
 
     /// Stops waiting for a command or else empties the console's line, as Ctrl-C does in a shell.
@@ -181,10 +166,8 @@ impl Model {
             self.end_wait(WaitEnd::NotDone);
             return true;
         }
-        if let Overlay::Asking(Ask::Console, line) = &mut self.overlay
-            && !line.is_empty()
-        {
-            line.clear();
+        if !self.prompt.line.is_empty() {
+            self.set_line(String::new());
             return true;
         }
         if hanging.is_none() || hanging == self.playback.abandoned {
@@ -199,17 +182,6 @@ impl Model {
     fn hanging_command(&self) -> Option<SimTime> {
         let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user)?;
         (latest.status == CommandStatus::Pending).then_some(latest.at)
-    }
-
-    /// Scrolls to the first line of a long reply, once it has arrived.
-    pub(super) fn scroll_to_reply(&mut self) {
-        self.unfold_long_reply();
-        if self.playback.is_reply_due && !is_pending(&self.timeline) {
-            self.playback.is_reply_due = false;
-            if self.shows_stage() {
-                self.scroll = stage::overflow(self);
-            }
-        }
     }
 
     /// Adds wall-clock time to the time spent waiting.

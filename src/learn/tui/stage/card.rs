@@ -185,15 +185,18 @@ fn first_line(actor: &Actor, room: u16) -> Option<(String, Ink)> {
     fitted(line, room)
 }
 
-/// Says what K does to the selected node.
+/// Says what Ctrl-X does to the selected node.
 fn kill_key(m: &Model) -> &'static str {
-    let is_down = m.shot.nodes[m.node].process.is_down();
-    let key =
-        if is_down { localized("K start", "K 启动") } else { localized("K kill", "K 杀死") };
+    let is_down = m.process().is_down();
+    let key = if is_down {
+        localized("^X start", "^X 启动")
+    } else {
+        localized("^X kill", "^X 杀死")
+    };
     m.say(key)
 }
 
-/// Whether the keys act on this node. In a lesson, or at the prompt, they act on none.
+/// Whether the user has selected this node. In a lesson, pointers take the place of that.
 fn has_keys(m: &Model, actor: &Actor) -> bool {
-    actor.host == m.node && !m.only_looked_at && m.lesson.is_none() && !m.prompt_has_focus()
+    actor.host == m.node && m.marks_node() && m.lesson.is_none()
 }

@@ -17,9 +17,6 @@ use engine::base::tr;
 /// Returns what is absent from the screen or cut off: the slot map, and each thing
 /// that the model's cue points at.
 pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
-    if !m.shows_stage() {
-        return vec!["stage".into()];
-    }
     let (stage, mut layout) = super::lay_out(m, screen.area);
     let text = ScreenText::of(screen, HEADER_ROWS, m.area().bottom());
     // A reply that covers the stage is what the learner has asked for.

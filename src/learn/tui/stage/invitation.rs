@@ -3,18 +3,13 @@
 use crate::learn::player::stage::Scene;
 use crate::learn::tui::model::Model;
 use engine::base::tr;
-use engine::world::probe::view::Role;
+use engine::world::probe::view::{Observer, Role};
 
 pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
     let _language = m.lang.enter();
-    let lesson = m.offer().and_then(|offer| offer.lesson.number);
+    let lesson = m.offer().filter(|_| m.is_sandbox()).and_then(|offer| offer.lesson.number);
     if scene.is_stuck() {
-        let ask = if m.prompt_has_focus() {
-            tr!("Type “advise”", "输入“advise”")
-        } else {
-            tr!("Press H", "按 H ")
-        };
-        return Some(tr!("{ask} to see what to do.", "{ask}看看该怎么做。"));
+        return Some(tr!("Type “advise” to see what to do.", "输入“advise”看看该怎么做。"));
     }
     if let Some(number) = lesson
         && scene.lesson().is_some()
@@ -43,11 +38,9 @@ pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
 }
 
 fn how_to_kill(m: &Model) -> Option<String> {
-    if !m.prompt_has_focus() {
-        return Some(tr!("Select a master and press K to kill it", "选中一个主节点，按 K 杀死它"));
-    }
+    let nodes = m.timeline().world().view(Observer::Truth).nodes;
     let is_master = |node: &usize| {
-        let node = &m.shot.nodes[*node];
+        let node = &nodes[*node];
         node.role == Role::Master && !node.process.is_down() && (node.slots > 0 || !m.is_cluster())
     };
     let master = m.node_name([m.node].into_iter().chain(0..m.nodes()).find(is_master)?);

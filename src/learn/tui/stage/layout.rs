@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 use super::timeline::TimeRows;
 use super::{MarkedLine, cast::Cast, guide, lens, map, notes::StageNotes};
 use crate::learn::player::stage::{FigureRoom, Scene, Span, StageFrame};
-use crate::learn::tui::model::{Model, Overlay};
+use crate::learn::tui::model::Model;
 use crate::learn::tui::view::footer::note_lines;
 
 /// The greatest width of the stage.
@@ -165,9 +165,7 @@ pub(crate) fn cast_end(m: &Model) -> u16 {
     (height / 2).saturating_sub(1).max(MIN_CAST_END)
 }
 
-/// Returns the rows for the prompt and the note, or for the keys. A lesson shows the keys itself.
+/// Returns the rows for the prompt and the note.
 fn footer_rows(m: &Model) -> u16 {
-    let is_asking = matches!(m.overlay, Overlay::Asking(..)) || m.prompt_line().is_some();
-    let for_keys = u16::from(!m.has_card_below());
-    for_keys.max(u16::from(is_asking) + note_lines(m).len() as u16)
+    u16::from(m.prompt_line().is_some()) + note_lines(m).len() as u16
 }

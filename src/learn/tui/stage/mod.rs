@@ -33,7 +33,6 @@ pub(super) use layout::cast_end;
 
 use self::canvas::{MarkedLine, StageCanvas, columns, fitting, span_columns};
 use self::{layout::StageLayout, wires::Wires};
-use super::keys::ArrowKey;
 use super::model::Model;
 use crate::learn::player::stage::{PacketChoice, StageFrame};
 
@@ -73,6 +72,12 @@ pub(super) fn overflow(m: &Model) -> u16 {
     layout.overflow
 }
 
+/// Returns how far the transcript can scroll.
+pub(super) fn hidden_replies(m: &Model) -> u16 {
+    let (stage, layout) = lay_out(m, m.area());
+    notes::StageNotes::new(m, &stage, layout.notes.width).hidden_rows(layout.notes.height)
+}
+
 /// Returns the number of nodes and clients. The operator's redis-cli comes after them.
 fn host_count(m: &Model) -> usize {
     m.nodes() + m.timeline().world().plan.clients.len()
@@ -89,58 +94,4 @@ pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
 pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
     let (stage, layout) = lay_out(m, m.area());
     Wires::new(&stage, &layout.cast?).packet_at(&stage, at)
-}
-
-/// Returns the nearest node in a direction from the selected one.
-/// While the stage shows somebody's beliefs, that may be a client.
-pub(super) fn neighbour(m: &Model, direction: ArrowKey) -> Option<usize> {
-    let (stage, layout) = lay_out(m, m.area());
-    let cast = layout.cast?;
-    if cast.is_table() {
-        return next_in_table(&stage, m.eyes().unwrap_or(m.node), direction);
-    }
-    let hosts = if m.eyes().is_some() { host_count(m) } else { m.nodes() };
-    let Some(selected) = cast.area_of(m.eyes().unwrap_or(m.node)) else {
-        return cast.places.iter().map(|place| place.host).find(|&host| host < m.nodes());
-    };
-    let centre = |area: Rect| Position { x: area.x + area.width / 2, y: area.y };
-    let from = centre(selected);
-    let nearest = cast
-        .places
-        .iter()
-        .filter(|place| place.host < hosts && lies_towards(from, centre(place.area), direction))
-        .min_by_key(|place| {
-            let to = centre(place.area);
-            (to.y.abs_diff(from.y), to.x.abs_diff(from.x), place.host)
-        });
-    nearest.map(|place| place.host)
-}
-
-fn lies_towards(from: Position, to: Position, direction: ArrowKey) -> bool {
-    match direction {
-        ArrowKey::Left => to.x < from.x,
-        ArrowKey::Right => to.x > from.x,
-        ArrowKey::Up => to.y < from.y,
-        ArrowKey::Down => to.y > from.y,
-    }
-}
-
-/// Moves from shard to shard, or within one, because a table does not name every node.
-fn next_in_table(stage: &StageFrame, node: usize, direction: ArrowKey) -> Option<usize> {
-    let mut rows = Vec::new();
-    for actors in stage.shards.iter().chain([&stage.sentinels]) {
-        let mut hosts = Vec::from_iter(actors.iter().map(|actor| actor.host));
-        hosts.sort_unstable();
-        rows.push(hosts);
-    }
-    let y = rows.iter().position(|row| row.contains(&node)).unwrap_or(0);
-    let x = rows[y].iter().position(|&host| host == node).unwrap_or(0);
-    let (x, y) = match direction {
-        ArrowKey::Left => (x.checked_sub(1)?, y),
-        ArrowKey::Right => (x + 1, y),
-        ArrowKey::Up => (x, y.checked_sub(1)?),
-        ArrowKey::Down => (x, y + 1),
-    };
-    let row = rows.get(y)?;
-    row.get(x).or(row.last()).copied()
 }

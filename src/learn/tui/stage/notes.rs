@@ -2,8 +2,7 @@
 
 use super::{MarkedLine, figure, transcript};
 use crate::learn::player::stage::{ShownExchange, StageFrame};
-use crate::learn::tui::model::{Ask, Model, Overlay};
-use crate::learn::tui::panel::Panel;
+use crate::learn::tui::model::Model;
 
 pub(super) struct StageNotes<'a> {
     model: &'a Model,
@@ -37,17 +36,17 @@ impl<'a> StageNotes<'a> {
     /// Whether the user reads more in the console than fits into these rows.
     pub fn needs_screen(&self, rows: u16) -> bool {
         let is_long = self.wanted_rows() > rows;
-        self.is_console() && (self.model.scroll > 0 || self.has_asked() && is_long)
+        self.model.is_reading_replies() && (self.model.scroll() > 0 || self.has_asked() && is_long)
+    }
+
+    /// Returns the rows of all commands and replies that do not fit into these rows.
+    pub fn hidden_rows(&self, rows: u16) -> u16 {
+        (self.figures.len() + self.format.all_rows(self.exchanges)).saturating_sub(rows.into())
+            as u16
     }
 
     fn has_asked(&self) -> bool {
         self.exchanges.last().is_some_and(|exchange| exchange.is_asked_for)
-    }
-
-    /// Whether the user is typing commands, so that their replies matter most.
-    fn is_console(&self) -> bool {
-        let is_open = matches!(self.model.overlay, Overlay::Asking(Ask::Console, _));
-        self.model.panel == Panel::Console || is_open && !self.model.prompt_has_focus()
     }
 
     /// Returns the figures, and below them as much of the transcript as fits.
@@ -57,10 +56,10 @@ impl<'a> StageNotes<'a> {
         let view = transcript::Viewport {
             format: self.format,
             rows: rows.saturating_sub(lines.len()),
-            can_scroll: self.is_console(),
+            can_scroll: self.model.is_reading_replies(),
             lang: self.model.lang,
         };
-        let scroll = if view.can_scroll { usize::from(self.model.scroll) } else { 0 };
+        let scroll = if view.can_scroll { usize::from(self.model.scroll()) } else { 0 };
         lines.extend(view.lines(self.exchanges, scroll));
         lines
     }

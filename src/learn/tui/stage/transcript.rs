@@ -91,6 +91,10 @@ impl ExchangeFormat {
         exchanges.last().map_or(0, |exchange| self.whole(exchange).len())
     }
 
+    pub fn all_rows(&self, exchanges: &[ShownExchange]) -> usize {
+        exchanges.iter().map(|exchange| self.whole(exchange).len()).sum()
+    }
+
     fn folded(&self, text: &str, ink: Ink, lit: bool) -> Vec<MarkedLine> {
         let line = |part: String| MarkedLine { spans: vec![Span::new(part, ink)], lit };
         fold(text, usize::from(self.width)).into_iter().map(line).collect()

@@ -1,10 +1,10 @@
-//! Lays out rehearsed advice, for the guide and for the console.
+//! Lays out rehearsed advice for the guide.
 
 use crate::learn::player::adviser::{SheetEntry, SheetPart};
 use crate::learn::player::stage::Span;
 use crate::learn::tui::lesson::wrap::wrap;
-use crate::learn::tui::model::{Ask, Model, Overlay};
-use crate::learn::tui::{panel::Panel, theme::Ink};
+use crate::learn::tui::model::Model;
+use crate::learn::tui::theme::Ink;
 use engine::base::{Lang, Localized, localized, tr};
 
 /// The findings give way before a plan is cut down to fewer steps than this.
@@ -92,22 +92,12 @@ fn is_open_step(entry: &SheetEntry) -> bool {
 /// Says which key takes the next step.
 fn hint(m: &Model) -> Option<Localized> {
     let consultation = m.consultation()?;
-    let is_typing = matches!(m.overlay, Overlay::Asking(Ask::Console, _));
-    if consultation.next_line().is_some() {
-        return Some(if is_typing || m.prompt_has_focus() {
-            localized("Press Tab to fill in the next step.", "按 Tab 填入下一步。")
-        } else {
-            localized("Press : and Tab to fill in the next step.", "按 : 再按 Tab，填入下一步。")
-        });
-    }
     let needs_time = consultation.is_waiting() || consultation.has_begun();
-    if needs_time && !m.playing {
-        return Some(if is_typing && !m.prompt_has_focus() {
-            localized("Press Esc, so that time can run.", "按 Esc 关闭控制台，时间才能继续走。")
-        } else {
-            localized("Press Space to let time run.", "按空格让时间走起来。")
-        });
-    }
-    let closes = m.overlay == Overlay::None && m.panel == Panel::Events;
-    closes.then_some(localized("Press Esc to close this.", "按 Esc 关闭。"))
+    Some(if consultation.next_line().is_some() {
+        localized("Press Tab to fill in the next step.", "按 Tab 填入下一步。")
+    } else if needs_time && !m.playing {
+        localized("Press Space to let time run.", "按空格让时间走起来。")
+    } else {
+        localized("Press Esc to close this.", "按 Esc 关闭。")
+    })
 }

@@ -4,11 +4,11 @@ use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::footer::{FooterKey, GO_ON, fitting_keys, review_key};
+use super::footer::{FooterKey, fitting_keys};
 use super::{put_line, shorten, width};
 use crate::learn::tui::words::{self, Localized, localized};
 use crate::learn::tui::{model::Model, theme::Ink};
-use crate::scenario::console;
+use crate::scenario::{console, lesson::main_figure::MainFigure};
 use engine::base::{Lang, tr};
 
 /// With less room beside the line, there is no help.
@@ -16,7 +16,9 @@ const MIN_HELP_WIDTH: usize = 12;
 
 pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     let theme = m.theme;
-    let name = if line.starts_with("redis-") || console::named(line).is_some() {
+    let name = if line.starts_with('/') && m.has_rows() {
+        tr!(m.lang, " find ", " 查找 ")
+    } else if line.starts_with("redis-") || console::named(line).is_some() {
         " > ".into()
     } else {
         format!(" {}> ", m.node_name(m.prompt_node()))
@@ -32,8 +34,12 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
             " {waiting} 行在排队（^C 丢弃）"
         );
         left.push(theme.span(text, Ink::Warn));
-    } else if line.is_empty() && m.timeline().actions().is_empty() {
-        left.push(theme.span(m.say(words::TYPE_COMMAND), Ink::Faint));
+    } else if line.is_empty()
+        && m.timeline().actions().is_empty()
+        && m.is_sandbox()
+        && !m.has_rows()
+    {
+        left.push(theme.span(m.say(localized("type a command", "输入命令")), Ink::Faint));
     }
     let left = Line::from(left);
     let room = usize::from(area.width).saturating_sub(left.width() + 2);
@@ -49,7 +55,7 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
 }
 
 /// Returns an input line with its cursor, which stays within `room` columns.
-pub(super) fn with_cursor(m: &Model, line: &str, room: usize) -> [Span<'static>; 3] {
+fn with_cursor(m: &Model, line: &str, room: usize) -> [Span<'static>; 3] {
     let (before, after) = m.split_at_cursor(line);
     let starts = before.char_indices().rev().take(room).map(|(start, _)| &before[start..]);
     let before = starts.take_while(|end| width(end) <= room).last().unwrap_or("");
@@ -59,41 +65,58 @@ pub(super) fn with_cursor(m: &Model, line: &str, room: usize) -> [Span<'static>;
     [span(before), cursor, span(&String::from_iter(after))]
 }
 
-/// Returns the keys that work while the line is empty, the most important first.
+/// Returns the keys that work while the line is empty. The last ones give way first.
 fn keys(m: &Model) -> Vec<FooterKey> {
-    if m.coach.has_menu() {
-        // The menu lists its own keys.
+    // A menu and a lesson's card list their own keys.
+    if m.coach.has_menu() || m.has_card_below() {
         return Vec::new();
     }
     let key = |key: &str, name: Localized| FooterKey::new(key, m.say(name));
-    let escape = if m.esc_ends_replay() {
-        localized("your run", "返回")
-    } else if m.esc_leaves_prompt() {
-        localized("shortcuts", "快捷键")
+    let mut keys = Vec::new();
+    if m.esc_ends_replay() {
+        keys.push(key("esc", localized("your run", "返回")).essential());
+    } else if m.has_something_open() && !m.has_rows() {
+        keys.push(key("esc", localized("close", "关闭")).essential());
+    }
+    if m.has_rows() {
+        keys.push(key("↑↓", localized("select", "选择")));
+        if m.figure() == MainFigure::Node {
+            keys.push(key("[ ]", localized("node", "换节点")));
+        } else if m.figure() != MainFigure::Beliefs {
+            let has_row = m.time_of_row().is_some();
+            keys.extend(has_row.then(|| key("enter", localized("go there", "跳到那里"))));
+            keys.push(key("/", localized("find", "查找")));
+        }
+    } else if m.is_sandbox() {
+        keys.extend(sandbox_keys(m));
     } else {
-        localized("close", "关闭")
-    };
-    let play = if m.playing { words::PAUSE } else { localized("play", "播放") };
-    let others = [
-        key(m.say(words::SPACE), play),
-        key("tab", localized("details", "详情")),
-        key("esc", escape).essential(),
-        key("←→", localized("select", "选择")),
-        key("?", localized("help", "帮助")).essential(),
-        key("^C", localized("quit", "退出")).essential(),
-    ];
-    offer(m).into_iter().chain(review_key(m)).chain(progress(m)).chain(others).collect()
+        keys.push(key("enter", localized("next", "下一步")));
+        keys.push(key("←→", localized("seek", "前后")));
+    }
+    if m.coach.offers_review() && !m.has_rows() {
+        keys.push(key("^R", localized("review", "复盘")));
+    }
+    keys.push(key(m.say(words::SPACE), if m.playing { words::PAUSE } else { words::PLAY }));
+    keys.push(key("?", localized("help", "帮助")).essential());
+    keys.push(key("^C", localized("quit", "退出")).essential());
+    keys
+}
+
+/// Returns the way on from this moment, and the word that lists the lessons.
+fn sandbox_keys(m: &Model) -> Vec<FooterKey> {
+    let progress = m.navigation.offers.progress();
+    offer(m).into_iter().chain(progress.map(|passed| FooterKey::new("lessons", &passed))).collect()
 }
 
 /// Returns the way on from this moment or, before anything has happened, to the other language.
 fn offer(m: &Model) -> Option<FooterKey> {
     if m.is_in_phase() {
-        return Some(FooterKey::new("enter", m.say(GO_ON)));
+        return Some(FooterKey::new("enter", m.say(localized("go on", "继续"))));
     }
     if m.is_stuck() {
         return Some(FooterKey::new("advise", m.say(localized("what to do", "怎么办"))));
     }
-    if m.timeline().actions().is_empty() && m.is_sandbox() {
+    if m.timeline().actions().is_empty() {
         return Some(match m.lang {
             Lang::En => FooterKey::new("zh", "中文"),
             Lang::Zh => FooterKey::new("en", "English"),
@@ -103,23 +126,12 @@ fn offer(m: &Model) -> Option<FooterKey> {
     Some(FooterKey::new("enter", &tr!(m.lang, "lesson {number}", "第 {number} 课")))
 }
 
-/// Returns the word that lists the lessons, with the number of those that are passed.
-fn progress(m: &Model) -> Option<FooterKey> {
-    Some(FooterKey::new("lessons", &m.navigation.offers.progress()?))
-}
-
-/// Says what Enter would do with a line that represents a shortcut, or how the line may go on.
+/// Says how the line may go on.
 fn help(m: &Model, line: &str, room: usize) -> Vec<Span<'static>> {
-    if room < MIN_HELP_WIDTH {
-        return Vec::new();
-    }
-    let text = if let Some(binding) = m.binding_for(line.trim()) {
-        tr!(m.lang, "enter: {}", "enter：{}", m.say(binding.help))
-    } else if let Some(words) = completions(m, line) {
-        tr!(m.lang, "tab: {words}", "tab：{words}")
-    } else {
+    let Some(words) = completions(m, line).filter(|_| room >= MIN_HELP_WIDTH) else {
         return Vec::new();
     };
+    let text = tr!(m.lang, "tab: {words}", "tab：{words}");
     vec![m.theme.span(format!("{} ", shorten(&text, room - 1)), Ink::Faint)]
 }
 

@@ -12,7 +12,6 @@ use slotscope::internal::tui::{LessonPlayer, Stage};
 use slotscope::scenario::{self, load};
 use slotscope::tui::theme::{Depth, Theme};
 
-use super::super::rows;
 use super::assert_same_run;
 
 fn finish_work(player: &mut LessonPlayer) {
@@ -33,7 +32,7 @@ fn type_in(player: &mut LessonPlayer, text: &str) {
     }
 }
 
-/// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the
+/// Kills a node at 11 s in a lesson, and saves the new one, which has the
 /// same digest.
 #[test]
 #[ignore = "slow: .ci/run slow"]
@@ -49,28 +48,16 @@ fn branches_of_a_lesson_save_the_same_run() {
         player.model.source = scenario::source(Path::new(&file)).ok();
         finish_work(&mut player);
         press(&mut player, KeyCode::Enter);
-        type_in(&mut player, "$");
         assert_eq!(player.current_stage(), Stage::Watch, "{name}");
-        // On the stage, a letter would begin a command.
-        press(&mut player, KeyCode::Tab);
-        type_in(&mut player, "g11");
+        type_in(&mut player, "go 11");
         press(&mut player, KeyCode::Enter);
         assert_eq!(player.now(), Dur::secs(11));
-        type_in(&mut player, &format!(":kill {victim}"));
+        type_in(&mut player, &format!("kill {victim}"));
         press(&mut player, KeyCode::Enter);
         press(&mut player, KeyCode::Esc);
-        type_in(&mut player, "g14");
+        type_in(&mut player, "go 14");
         press(&mut player, KeyCode::Enter);
-        press(&mut player, KeyCode::Char('|'));
-        let mut terminal =
-            ratatui::Terminal::new(ratatui::backend::TestBackend::new(120, 40)).expect("memory");
-        terminal.draw(|frame| player.draw(frame)).expect("memory");
-        let text = rows(terminal.backend().buffer()).join("\n");
-        let parted =
-            text.contains("the original run") && text.contains("first difference at +11.0000");
-        assert!(parted && text.contains(&format!("kill {victim}")), "{name}:\n{text}");
-        let other = player.model.compared().expect("the other future");
-        assert_eq!(other.now(), player.model.now(), "{name}: aligned on time");
+        let other = player.model.futures[0].timeline.as_ref().expect("the original run");
         let host = player.model.timeline().world().plan.nodes.iter().position(|n| n.name == victim);
         let host = HostId(host.expect("the node") as u32);
         assert_eq!(other.world().process(host), Process::Up, "{name}");

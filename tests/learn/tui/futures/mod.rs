@@ -2,22 +2,18 @@
 
 mod actions;
 mod files;
-mod jumps;
 mod lessons;
 
 use std::sync::Arc;
 
 use engine::base::SimTime;
-use engine::trace::{Fact, HostId, Level, MODEL};
+use engine::trace::{HostId, Level, MODEL};
 use engine::world::World;
 use engine::world::probe::view::Process;
-use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::tui::Panel;
-use slotscope::internal::tui::{Row, merged};
 use slotscope::scenario::{self, load};
 use slotscope::tui::Model;
 
-use super::{CHAPTER, assert_note, go, key, line, play, screen, type_keys};
+use super::{CHAPTER, assert_note, ctrl, go, line, play, type_keys};
 
 fn assert_same_run(model: &Model, saved: &scenario::Scenario) {
     let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
@@ -34,26 +30,12 @@ fn keeps_both_branches_and_saves_the_same_run() {
     line(&mut model, "kill n5");
     go(&mut model, 30_000);
     assert_eq!(model.futures.len(), 2);
-    type_keys(&mut model, "|");
-    assert_eq!(model.panel, Panel::Futures);
-    let other = model.compared().expect("the other future");
-    assert_eq!(other.now(), model.now(), "aligned on time");
+    let other = model.futures[0].timeline.as_ref().expect("the original run");
     assert!(other.record().len() >= old_record, "what was known of it is kept");
     let n5 = HostId(4);
     assert_eq!(
         (other.world().process(n5), model.timeline().world().process(n5)),
         (Process::Up, Process::Stopped)
-    );
-    let rows_of_both =
-        merged(other.record(), model.record(), |e| e.fact.level() == Level::Headline);
-    let first = rows_of_both.iter().find(|r| !matches!(r, Row::Both(..))).expect("a difference");
-    let Row::Right(i) = *first else { panic!("the first difference is what was done: {first:?}") };
-    assert_eq!((model.record()[i].host, &model.record()[i].fact), (n5, &Fact::Killed));
-    let text = screen(&model);
-    assert!(
-        text.contains("the original run")
-            && text.contains("kill n5")
-            && text.contains("first difference at +11.0000")
     );
 
     // The saved branch is a scenario with the same run.
@@ -68,9 +50,9 @@ fn keeps_both_branches_and_saves_the_same_run() {
     assert_same_run(&model, &saved);
 
     // Back to the other branch.
-    type_keys(&mut model, "X");
+    type_keys(&mut model, "\\");
     assert_eq!(model.timeline().world().process(n5), Process::Up);
-    type_keys(&mut model, "X");
+    type_keys(&mut model, "\\");
     assert_eq!(model.timeline().world().process(n5), Process::Stopped);
 }
 
@@ -81,7 +63,7 @@ fn undo_returns_to_just_before_the_action() {
     line(&mut model, "pause n2");
     let at = model.timeline().actions()[0].0;
     go(&mut model, 4_000);
-    key(&mut model, KeyCode::Backspace);
+    ctrl(&mut model, 'z');
     assert_eq!(model.now(), SimTime(at.0 - 1));
     assert_eq!(model.timeline().world().process(HostId(1)), Process::Up);
     // Another action here replaces it.

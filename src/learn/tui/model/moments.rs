@@ -1,0 +1,29 @@
+//! Goes to the moments that matter in a run.
+
+use super::Model;
+use crate::learn::player::{outline::Outline, stage::RunMoment};
+
+impl Model {
+    pub(super) fn go_to_next_moment(&mut self) {
+        let next = self.run_moment().next_moment(&self.outline(), self.end());
+        self.seek(next.unwrap_or(self.end()));
+    }
+
+    pub(super) fn go_to_previous_moment(&mut self) {
+        let previous = self.run_moment().previous_moment(&self.outline());
+        self.seek(previous);
+    }
+
+    fn outline(&self) -> Outline {
+        Outline::of_plan(&self.timeline.plan(), self.seed)
+    }
+
+    fn run_moment(&self) -> RunMoment<'_> {
+        RunMoment {
+            timeline: &self.timeline,
+            lanes: &self.lanes,
+            accounts: &self.accounts,
+            lang: self.lang,
+        }
+    }
+}
