@@ -118,8 +118,7 @@ fn removal(w: &World, loss: Loss) -> Option<Removal> {
 }
 
 /// Says how many writes were lost. `None` if none were.
-pub(super) fn lost_sentence(losses: &[LostWrites]) -> Option<String> {
-    let lost: u64 = losses.iter().map(|lost| lost.count).sum();
+pub(super) fn lost_sentence(lost: u64) -> Option<String> {
     let writes = counted(lost, "acknowledged write", "次已确认的写入");
     let were = if lost == 1 { "was" } else { "were" };
     (lost > 0).then(|| tr!("{writes} {were} lost.", "丢失了 {writes}。"))

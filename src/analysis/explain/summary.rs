@@ -40,6 +40,8 @@ pub(crate) struct Summary {
     /// The largest comes first. `None` if no writes were counted.
     pub losses: Option<Vec<LostWrites>>,
     pub lost_data: Vec<LostData>,
+    /// The number of acknowledged writes of the scenario's commands that were lost.
+    pub lost_commands: u64,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -93,6 +95,7 @@ impl Summary {
             account,
             losses: None,
             lost_data: Vec::new(),
+            lost_commands: 0,
             failovers,
             attempts,
             isolated: isolated_masters(w, &service, &lost),
@@ -105,9 +108,15 @@ impl Summary {
     /// Adds the lost writes and data. The book must be closed.
     pub fn add_losses(&mut self, w: &World, book: &Book) {
         self.lost_data = book.lost_data(w);
+        self.lost_commands = book.lost_commands(w).len() as u64;
         if engine::check::ledger(w, book, None).sent > 0 {
             self.losses = Some(lost_writes(w, book));
         }
+    }
+
+    /// Returns the number of acknowledged writes that clients and commands have lost.
+    pub fn lost_writes(&self) -> u64 {
+        self.losses.iter().flatten().map(|lost| lost.count).sum::<u64>() + self.lost_commands
     }
 
     /// Returns the failover with the longest outage, and among those the one that took longest.
@@ -150,7 +159,7 @@ impl Summary {
             sentences.extend(outages.take());
         }
         sentences.extend(lost_data_sentence(w, &self.lost_data));
-        sentences.extend(self.losses.as_deref().and_then(lost_sentence));
+        sentences.extend(lost_sentence(self.lost_writes()));
         sentences.extend(match &self.losses {
             Some(losses) => second_master_sentence(w, &self.account, losses),
             None => split_sentence(&self.account),

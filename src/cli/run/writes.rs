@@ -101,6 +101,7 @@ impl ClientWrites {
 pub(super) struct Writes {
     all: CommandFates,
     clients: Vec<ClientWrites>,
+    has_lost_commands: bool,
 }
 
 impl Writes {
@@ -115,7 +116,8 @@ impl Writes {
                 clients.push(ClientWrites { name: name.into(), commands, longest_gap });
             }
         }
-        Writes { all, clients }
+        let has_lost_commands = !outcome.book.lost_commands(w).is_empty();
+        Writes { all, clients, has_lost_commands }
     }
 
     pub fn has_losses(&self) -> bool {
@@ -125,7 +127,7 @@ impl Writes {
     /// Says what became of the writes. `None` if no client writes, or if the verdict has losses.
     pub fn sentence(&self, w: &World) -> Option<String> {
         let Ledger { sent, acked, lost, unserved, .. } = self.all.ledger;
-        if sent == 0 || lost > 0 {
+        if sent == 0 || lost > 0 || self.has_lost_commands {
             return None;
         }
         Some(if acked == 0 {

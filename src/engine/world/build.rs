@@ -55,7 +55,7 @@ impl World {
             journal: Default::default(),
             readings: Default::default(),
             tap: None,
-            last_write: None,
+            command_writes: Vec::new(),
             endpoint: None,
             last_data: BTreeMap::new(),
             plan,

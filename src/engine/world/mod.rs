@@ -147,7 +147,7 @@ pub struct World {
     last_data: BTreeMap<HostId, Databases>,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,
-    last_write: Option<probe::last_write::LastWrite>,
+    command_writes: Vec<probe::command_writes::CommandWrite>,
 }
 
 /// File names on a node's disk.

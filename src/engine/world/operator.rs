@@ -147,7 +147,7 @@ impl World {
 
     /// Records a reply and attaches it to the corresponding command in the trace.
     fn record_reply(&mut self, host: HostId, cause: FactId, value: Value) {
-        self.note_reply(host, cause);
+        self.note_reply(host, cause, &value);
         let shown: Arc<str> = value.to_string().into();
         if let Some(e) = self.trace.events.get_mut(cause.0 as usize)
             && let Fact::Command { reply, .. } = &mut e.fact

@@ -50,6 +50,10 @@ impl Weight {
         weight
     }
 
+    pub fn with_own(self, bytes: usize) -> Weight {
+        Weight { own: self.own + bytes as u64, ..self }
+    }
+
     fn add_server(&mut self, server: &Server) {
         self.own += server.bus.as_ref().map_or(0, |b| b.nodes.heap_bytes()) as u64;
         // The factors below are estimates. A command of 50 bytes takes 16 bytes in each server's

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
+use super::totals::{Totals, TotalsCache};
 use super::write_history::WriteHistory;
 use crate::analysis::explain::obstacle::LostMaster;
 use crate::analysis::explain::{RunningPromotions, recap::Recap};
@@ -18,22 +19,12 @@ use engine::service::{Account, RunningAccount, Service, Span};
 use engine::trace::{Event, Fact, Level, sentinel::Kind};
 use engine::world::{World, plan::Plan, time_travel::Timeline};
 
-/// The replacement of a master by one of its replicas.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Takeover {
-    pub at: SimTime,
-    /// The name of the old master.
-    pub from: String,
-    /// The name of the new master.
-    pub by: String,
-    /// The length of the outage that it explains: zero if there was none, and `None` if that
-    /// outage has not ended.
-    pub outage: Option<Dur>,
-}
+pub use super::totals::Takeover;
 
 /// The write counts, outages and takeovers over the course of a run.
 #[derive(Clone, Debug)]
 pub struct Accounts {
+    totals: TotalsCache,
     counting_run: Option<(World, Book)>,
     plan: Arc<Plan>,
     seed: u64,
@@ -58,6 +49,7 @@ pub struct Accounts {
 impl Accounts {
     pub fn new(timeline: &Timeline) -> Accounts {
         Accounts {
+            totals: TotalsCache::default(),
             counting_run: None,
             plan: timeline.plan(),
             seed: timeline.world().seed,
@@ -72,6 +64,17 @@ impl Accounts {
             takeovers: Vec::new(),
             searched_events: 0,
         }
+    }
+
+    /// Returns the totals at the current time of the timeline.
+    pub fn totals(&self, timeline: &Timeline) -> Arc<Totals> {
+        self.totals.present(timeline, &self.shown_service)
+    }
+
+    /// Returns the totals at the furthest time that any timeline of this run has reached, of those
+    /// that this method has been given.
+    pub fn known_totals(&self, timeline: &Timeline) -> Arc<Totals> {
+        self.totals.known(timeline)
     }
 
     pub fn clients(&self) -> usize {

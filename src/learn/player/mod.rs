@@ -4,7 +4,8 @@
 //!   whether time must run for a command.
 //! - A `branch` is a run that is being played. `branches` keeps the unmodified run beside the
 //!   changed ones, and `comparison` plays two runs on one clock.
-//! - [`accounts`] counts writes, outages and takeovers.
+//! - [`totals`] has the writes, outages and takeovers of a run, and [`accounts`] keeps them between
+//!   frames.
 //! - `service_cache` keeps the account of the service between frames.
 //! - `protection` finds out whether each shard would survive its master.
 //! - `last_action` finds the latest command or fault, and what has changed since.
@@ -45,6 +46,7 @@ pub(crate) mod slot_lookup;
 pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod text;
+pub mod totals;
 pub mod transcript;
 pub mod words;
 mod write_history;

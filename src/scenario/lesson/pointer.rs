@@ -38,7 +38,7 @@ pub enum Pointer {
     Epoch(String),
     Timers(String),
     Links(String),
-    LastWrite,
+    CommandWrite,
     Beliefs,
 }
 
@@ -112,7 +112,7 @@ impl Pointer {
             ("keys", "") => Pointer::Keys,
             ("hello", "") => Pointer::Hello,
             ("beliefs", "") => Pointer::Beliefs,
-            ("last", "write") => Pointer::LastWrite,
+            ("last", "write") => Pointer::CommandWrite,
             ("reply", _) => Pointer::Reply(rest.into()),
             ("key", _) if !rest.is_empty() => Pointer::Key(rest.into()),
             ("slot", _) => match rest.parse() {
@@ -197,7 +197,7 @@ impl fmt::Display for Pointer {
             Pointer::Epoch(node) => write!(f, "epoch {node}"),
             Pointer::Links(node) => write!(f, "links {node}"),
             Pointer::Timers(node) => write!(f, "timers {node}"),
-            Pointer::LastWrite => f.write_str("last write"),
+            Pointer::CommandWrite => f.write_str("last write"),
             Pointer::Beliefs => f.write_str("beliefs"),
         }
     }

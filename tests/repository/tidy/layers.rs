@@ -114,7 +114,8 @@ fn row_of(names: &[String], rows: &[Names]) -> Option<usize> {
     if names.is_empty() {
         return None;
     }
-    rows.iter().position(|row| names.starts_with(row) || row.starts_with(names))
+    let innermost = rows.iter().rposition(|row| names.starts_with(row));
+    innermost.or_else(|| rows.iter().position(|row| row.starts_with(names)))
 }
 
 /// Returns the rule that forbids the module in row `from` to use a path.

@@ -18,7 +18,7 @@ use super::values::{copies, newest_replica, version_on, write_number};
 use super::{Cause, clients};
 use crate::redis::tools::clients::App;
 use crate::redis::tools::clients::history::{History, Register};
-use crate::trace::{Fact, HostId};
+use crate::trace::{Fact, HostId, Level};
 use crate::world::World;
 
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
@@ -39,6 +39,8 @@ pub struct Book {
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
     pub(super) shortfalls: Vec<Shortfall>,
+    /// By their index in [`World::command_writes`].
+    pub(super) commands_lost_in_changes: BTreeMap<usize, Loss>,
     /// When [`Book::close`] last settled all writes.
     closed_at: Option<EventCounts>,
 }
@@ -107,6 +109,23 @@ impl Book {
         }
     }
 
+    /// Like [`Book::watch`], but finds the same in a run with debug facts as in one without them.
+    pub(crate) fn watch_notices(&mut self, w: &World) {
+        let news = w.trace.events.get(self.events_seen..).unwrap_or_default();
+        if news.iter().any(|event| event.fact.level() <= Level::Notice) {
+            self.watch(w);
+        } else {
+            self.events_seen = w.trace.events.len();
+        }
+    }
+
+    /// Returns the approximate size of a copy in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        let keys: usize = self.records.values().map(|record| record.keys.bytes()).sum();
+        let survived: usize = self.survived.values().map(|all| size_of_val(&all[..])).sum();
+        keys + survived
+    }
+
     fn read_events(&mut self, w: &World) -> News {
         let events = &w.trace.events;
         let mut news = News::default();
@@ -164,6 +183,7 @@ impl Book {
         let mut groups = self.group_by_owners(w, moves);
         for change in &groups {
             self.compare_data(w, change);
+            self.compare_commands(w, change);
         }
         for (host, app) in apps(w) {
             let mut record = self.records.remove(&host).unwrap_or_default();
@@ -394,7 +414,7 @@ fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
 }
 
 /// Returns the node to which the owner is migrating a slot. It accepts writes after ASK.
-fn importer(w: &World, owner: Process, slot: u16) -> Option<HostId> {
+pub(super) fn importer(w: &World, owner: Process, slot: u16) -> Option<HostId> {
     w.names.owner(*w.bus(owner.host)?.migrating_to.get(&slot)?)
 }
 

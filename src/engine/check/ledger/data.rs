@@ -134,8 +134,7 @@ impl Book {
 
 /// Returns the keys of the previous owner that `new` lacks, or has with another value.
 fn missing_keys(w: &World, change: &OwnerChange, new: &Databases) -> Vec<KeyAndValue> {
-    let Some(from) = change.from else { return Vec::new() };
-    let old = if from.is_running(w) { w.db(from.host) } else { w.last_data(from.host) };
+    let old = change.old_data(w);
     let now_ms = w.hosts[change.to.host].clock.read(w.now()).ms();
     // The keys of clients are counted among their lost writes.
     let words = BTreeSet::from_iter(w.plan.writing_commands().flatten().map(String::as_bytes));

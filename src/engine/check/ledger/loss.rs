@@ -3,6 +3,7 @@
 use super::Cause;
 use super::owners::Process;
 use crate::base::SimTime;
+use crate::redis::data::keyspace::Databases;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::journal::FaultKind;
@@ -48,6 +49,12 @@ pub(super) struct OwnerChange {
 }
 
 impl OwnerChange {
+    /// Returns the data of the old owner, or the last that it had.
+    pub fn old_data<'a>(&self, w: &'a World) -> Option<&'a Databases> {
+        let from = self.from?;
+        if from.is_running(w) { w.db(from.host) } else { w.last_data(from.host) }
+    }
+
     pub fn moves(&self, slot: u16) -> bool {
         self.slots.binary_search(&slot).is_ok()
     }

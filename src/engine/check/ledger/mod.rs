@@ -12,11 +12,13 @@
 
 mod book;
 mod cause;
+mod commands;
 mod data;
 mod listed;
 mod loss;
 pub(super) mod owners;
 mod record;
+mod requests;
 mod sole_master;
 mod takeovers;
 mod tally;
@@ -27,7 +29,7 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use super::expect::WriteCount;
 use crate::base::Dur;
-use crate::redis::tools::clients::{Client, Counts};
+use crate::redis::tools::clients::Client;
 use crate::trace::HostId;
 use crate::world::{World, host::Program};
 use listed::WriteFate;
@@ -36,6 +38,8 @@ pub use book::Book;
 pub use cause::Cause;
 pub use data::{LostData, watches_data};
 pub use loss::{Loss, LossCourse};
+pub use requests::{ClientSample, ClientState, RequestCounts, RequestHistory, SUCCESS_PERIOD};
+pub use tally::WriterLoss;
 pub use write_set::{WriteSet, unreplicated};
 
 /// Counts of writes. `sent` is the sum of `acked`, `refused`, `unknown` and the writes in flight.
@@ -79,8 +83,8 @@ impl Ledger {
         }
     }
 
-    fn add(&mut self, counts: &Counts) {
-        self.sent += counts.sent;
+    fn add(&mut self, sent: u64, counts: RequestCounts) {
+        self.sent += sent;
         self.acked += counts.acked;
         self.refused += counts.refused;
         self.unknown += counts.unknown;
@@ -88,8 +92,7 @@ impl Ledger {
         self.stale_reads += counts.stale_reads;
     }
 
-    fn add_acked(&mut self, fate: WriteFate) {
-        self.acked += 1;
+    fn add_fate(&mut self, fate: WriteFate) {
         match fate {
             WriteFate::Kept => {}
             WriteFate::Unserved => self.unserved += 1,

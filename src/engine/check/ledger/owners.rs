@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use super::sole_master::SoleMaster;
 use crate::redis::{registry::ClaimId, server::Server};
@@ -43,9 +44,10 @@ pub(super) struct MasterClaim {
 #[derive(Clone, Debug, Default)]
 pub struct Owners {
     claims: Vec<MasterClaim>,
-    of_slot: Vec<Option<Process>>,
+    /// Shared with copies, like the next field, because each checkpoint has one.
+    of_slot: Arc<Vec<Option<Process>>>,
     /// The slots that each running master owned after the last update.
-    slots_by_process: Vec<(Process, SlotSet)>,
+    slots_by_process: Arc<Vec<(Process, SlotSet)>>,
     sole_master: SoleMaster,
 }
 
@@ -104,7 +106,9 @@ impl Owners {
         claims.sort_by_key(|claim| Reverse(claim.epoch));
         let mut free = SlotSet::from_range(0..=SLOTS - 1);
         let mut moves = Vec::new();
-        self.of_slot.resize(SLOTS.into(), None);
+        if self.of_slot.is_empty() {
+            self.of_slot = Arc::new(vec![None; SLOTS.into()]);
+        }
         let before = std::mem::take(&mut self.slots_by_process);
         for claimant in &claims {
             let mut won = free.clone();
@@ -125,7 +129,7 @@ impl Owners {
             for range in new.ranges() {
                 self.assign(range, claimant.process, &mut moves);
             }
-            self.slots_by_process.push((claimant.process, won));
+            Arc::make_mut(&mut self.slots_by_process).push((claimant.process, won));
         }
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves
@@ -144,7 +148,8 @@ impl Owners {
     /// Gives slots to a process, and adds a move for each part that had another owner.
     fn assign(&mut self, range: RangeInclusive<u16>, to: Process, moves: &mut Vec<Move>) {
         let mut first = *range.start();
-        let slots = &mut self.of_slot[usize::from(first)..=usize::from(*range.end())];
+        let of_slot = Arc::make_mut(&mut self.of_slot);
+        let slots = &mut of_slot[usize::from(first)..=usize::from(*range.end())];
         for part in slots.chunk_by(|a, b| a == b) {
             let last = first + (part.len() - 1) as u16;
             if part[0] != Some(to) {

@@ -50,7 +50,7 @@ pub(super) struct Settled {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyLoss {
     pub writes: WriteRange,
-    loss: Loss,
+    pub loss: Loss,
     /// The key's [`Settled::owner_changes`] at the time of the loss.
     owner_changes: u32,
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Book, Cause, Ledger, Loss, LossCourse, WriteSet, clients};
+use super::{Book, Cause, Ledger, Loss, LossCourse, RequestCounts, WriteSet, clients};
 use crate::base::SimTime;
-use crate::redis::tools::clients::{Client, Outcome, sentinel::SentinelClient};
+use crate::redis::tools::clients::{Client, sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -32,11 +32,35 @@ struct MergedLoss {
     writes: u64,
 }
 
+/// The writes that one writer has lost in one way.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WriterLoss {
+    /// `None` for the commands of the scenario and the user. Their writes are identified by
+    /// [`WriteSet::contains_command`].
+    pub client: Option<HostId>,
+    /// The loss of the write that was acknowledged last.
+    pub loss: Loss,
+    pub writes: WriteSet,
+}
+
+#[derive(Default)]
+struct WriterLosses(BTreeMap<(LossIdentity, Option<HostId>), WriterLoss>);
+
+impl WriterLosses {
+    fn writes_of(&mut self, client: Option<HostId>, loss: Loss) -> &mut WriteSet {
+        let new = || WriterLoss { client, loss, writes: WriteSet::default() };
+        let merged = self.0.entry((LossIdentity::of(loss), client)).or_insert_with(new);
+        merged.loss.last_ack = merged.loss.last_ack.max(loss.last_ack);
+        &mut merged.writes
+    }
+}
+
 impl Book {
     /// Adds the write counts of a client that does not use sentinels to `out`.
     pub(super) fn count(&self, w: &World, host: HostId, client: &Client, out: &mut Ledger) {
+        let counts = RequestCounts::of_client(client, RequestCounts::default());
         if let Some(app) = client.app() {
-            out.add(&app.history.counts);
+            out.add(app.history.counts.sent, counts);
             if let Some(record) = self.records.get(&host) {
                 for (loss, &n) in &record.losses {
                     out.add_lost(loss.as_of_now(w).cause, n);
@@ -45,14 +69,9 @@ impl Book {
             }
             return;
         }
-        out.sent += client.writes.len() as u64;
-        for (i, write) in client.writes.iter().enumerate() {
-            match write.done {
-                Some((_, Outcome::Refused)) => out.refused += 1,
-                Some((_, Outcome::Unknown)) => out.unknown += 1,
-                Some((_, Outcome::Acked)) => out.add_acked(self.fate(w, host, client, i)),
-                None => {}
-            }
+        out.add(client.writes.len() as u64, counts);
+        for i in client.acked() {
+            out.add_fate(self.fate(w, host, client, i));
         }
     }
 
@@ -64,31 +83,43 @@ impl Book {
         client: &SentinelClient,
         out: &mut Ledger,
     ) {
-        let acked = client.acks.len() as u64;
-        let unknown = client.unacked.len() as u64;
-        out.sent += client.sent;
-        out.unknown += unknown;
-        out.refused += client.sent.saturating_sub(acked + unknown + client.writes_in_flight());
+        out.add(client.sent, RequestCounts::of_sentinel_client(client));
         for i in 0..client.acks.len() {
-            out.add_acked(self.fate_with_sentinels(w, host, client, i));
+            out.add_fate(self.fate_with_sentinels(w, host, client, i));
         }
     }
 
-    /// Returns the lost writes. The book must be closed.
+    /// Returns the lost writes of the clients. The book must be closed.
     pub fn lost_writes(&self, w: &World) -> WriteSet {
         let mut set = WriteSet::default();
+        for lost in self.writer_losses(w).iter().filter(|lost| lost.client.is_some()) {
+            set.add_all(&lost.writes);
+        }
+        set
+    }
+
+    /// Returns all lost writes, those of commands included. The book must be closed.
+    pub fn writer_losses(&self, w: &World) -> Vec<WriterLoss> {
+        let mut all = WriterLosses::default();
         for (host, client) in clients(w) {
             let (Some(app), Some(record)) = (client.app(), self.records.get(&host)) else {
                 continue;
             };
             for (&key, losses) in &record.lost {
-                for loss in losses {
-                    set.add(host, key, loss.writes, loss.writes.count_acked(&app.history, key));
+                for lost in losses {
+                    let acked = lost.writes.count_acked(&app.history, key);
+                    all.writes_of(Some(host), lost.loss).add(host, key, lost.writes, acked);
                 }
             }
         }
-        self.visit_single_losses(w, |host, index, _| set.add_one(host, index));
-        set
+        self.visit_single_losses(w, |host, index, loss| {
+            all.writes_of(Some(host), loss).add_one(host, index);
+        });
+        for (index, loss) in self.lost_commands(w) {
+            all.writes_of(None, loss).add_command(index);
+        }
+        let losses = all.0.into_values().filter(|lost| !lost.writes.is_empty());
+        losses.map(|lost| WriterLoss { loss: lost.loss.as_of_now(w), ..lost }).collect()
     }
 
     /// Returns how writes were lost, with their numbers. The book must be closed.

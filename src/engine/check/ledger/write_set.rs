@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::clients;
+use super::commands::unreplicated_commands;
 use super::record::WriteRange;
 use super::values::{is_member, version_on};
 use crate::redis::data::keyspace::Object;
@@ -12,6 +13,8 @@ use crate::world::World;
 
 /// The key under which the writes of a client are stored if it is not an application.
 const ONLY_KEY: u32 = 0;
+/// The client under which the writes of commands are stored.
+const OPERATOR: HostId = HostId(u32::MAX);
 
 /// A set of acknowledged writes. Each is identified by its client, its key and its number. A client
 /// that is not an application has the key `ONLY_KEY`, and numbers its writes from 1.
@@ -34,6 +37,23 @@ impl WriteSet {
     pub fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         let ranges = self.ranges.get(&(client, key));
         ranges.is_some_and(|ranges| ranges.iter().any(|range| range.contains(number)))
+    }
+
+    /// Takes an index in [`World::command_writes`].
+    pub fn contains_command(&self, index: usize) -> bool {
+        self.contains(OPERATOR, ONLY_KEY, index as u32 + 1)
+    }
+
+    /// Adds the writes of a set that has none in common with this one.
+    pub fn add_all(&mut self, other: &WriteSet) {
+        self.len += other.len;
+        for (&key, ranges) in &other.ranges {
+            self.ranges.entry(key).or_default().extend(ranges);
+        }
+    }
+
+    pub(super) fn add_command(&mut self, index: usize) {
+        self.add_one(OPERATOR, index);
     }
 
     /// Returns how many of these writes of a world the other set lacks.
@@ -78,17 +98,18 @@ impl WriteSet {
     }
 }
 
-/// Returns the writes that `master` has acknowledged, but none of `replicas` has. `owns` tells
-/// whether a slot is still the master's.
+/// Returns the writes that `master` has acknowledged, but none of `replicas` has, by their writer
+/// as in [`super::WriterLoss::client`]. `owns` tells whether a slot is still the master's.
 pub fn unreplicated(
     w: &World,
     master: HostId,
     replicas: &[HostId],
     owns: impl Fn(u16) -> bool,
-) -> WriteSet {
-    let mut set = WriteSet::default();
+) -> BTreeMap<Option<HostId>, WriteSet> {
+    let mut sets: BTreeMap<Option<HostId>, WriteSet> = BTreeMap::new();
     let is_master = |address| w.last_host_at(address) == Some(master);
     for (host, client) in clients(w) {
+        let set = sets.entry(Some(host)).or_default();
         if let Some(app) = client.app() {
             let master_index = app.topology.nodes.iter().position(|address| is_master(*address));
             for (key, register) in app.history.registers.iter() {
@@ -111,10 +132,14 @@ pub fn unreplicated(
         let Some(client) = w.sentinel_client(host) else { continue };
         let missing = count_unreplicated(w, client, master, replicas);
         for index in client.acks.len() - missing..client.acks.len() {
-            set.add_one(host, index);
+            sets.entry(Some(host)).or_default().add_one(host, index);
         }
     }
-    set
+    for index in unreplicated_commands(w, master, replicas, owns) {
+        sets.entry(None).or_default().add_command(index);
+    }
+    sets.retain(|_, set| !set.is_empty());
+    sets
 }
 
 /// Counts the writes of a Sentinel client that only `master` has. Replication keeps their order, so

@@ -6,11 +6,11 @@
 
 pub mod beliefs;
 mod cluster_view;
+pub mod command_writes;
 mod connectivity;
 pub mod health;
 pub mod inspect;
 pub mod lanes;
-pub mod last_write;
 pub mod messages;
 mod no_cluster;
 mod owners;

@@ -3,6 +3,8 @@
 //! Checkpoints are a fixed number of events apart, so seeking back replays at most that many. When
 //! checkpoints take too much memory, every other one is dropped and the spacing doubles.
 //!
+//! The writes are counted along the way: each checkpoint has the [`Book`] of its world.
+//!
 //! Beyond [`MAX_DEBUG_FACTS`], debug-level facts are no longer recorded.
 
 mod replay;
@@ -14,6 +16,7 @@ use std::sync::Arc;
 use super::plan::{Action, Plan};
 use super::{World, weight::Weight};
 use crate::base::{Dur, SimTime};
+use crate::check::ledger::{Book, RequestHistory};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, Level, Trace};
 
@@ -38,7 +41,14 @@ pub struct Timeline {
     /// The checkpoints, sorted by time. The first is at the start of the run.
     checkpoints: Vec<Arc<Checkpoint>>,
     spacing: u64,
+    /// Approximate memory limit for the checkpoints, in bytes.
+    budget: u64,
     world: World,
+    /// Has watched `world`.
+    book: Book,
+    requests: RequestHistory,
+    /// The world at `known_to`, while `world` is at an earlier time.
+    furthest: Option<Arc<Checkpoint>>,
     /// Number of `actions` that have been added to the plan of `world`.
     actions_done: usize,
     /// The user's actions, in chronological order.
@@ -59,6 +69,7 @@ pub struct Timeline {
 #[derive(Clone, Debug)]
 struct Checkpoint {
     world: World,
+    book: Book,
     facts: usize,
     actions_done: usize,
     /// Indices in [`Timeline::record`] of the commands that had no reply yet when the checkpoint
@@ -89,7 +100,11 @@ impl Timeline {
         let mut timeline = Timeline {
             checkpoints: Vec::new(),
             spacing: spacing.max(1),
+            budget: BUDGET,
             world,
+            book: Book::default(),
+            requests: RequestHistory::default(),
+            furthest: None,
             actions_done: 0,
             actions: Vec::new(),
             record: Trace::new(Level::Debug),
@@ -98,8 +113,14 @@ impl Timeline {
             formed_at: None,
             max_debug_facts: MAX_DEBUG_FACTS,
         };
+        timeline.book.watch(&timeline.world);
         timeline.checkpoint();
         timeline
+    }
+
+    /// Lets the checkpoints take about this many bytes. With fewer, seeking back takes longer.
+    pub fn limit_checkpoints(&mut self, bytes: u64) {
+        self.budget = bytes;
     }
 
     /// Returns this run, with its actions and at its current time, for a plan that has additional
@@ -107,6 +128,7 @@ impl Timeline {
     pub fn with_plan(&self, plan: Arc<Plan>) -> Timeline {
         let start = &self.checkpoints[0].world;
         let mut timeline = Timeline::new(plan, start.seed, start.trace.level);
+        timeline.budget = self.budget;
         timeline.actions.clone_from(&self.actions);
         timeline.seek(self.now());
         timeline
@@ -115,6 +137,24 @@ impl Timeline {
     /// Returns the world at the current time.
     pub fn world(&self) -> &World {
         &self.world
+    }
+
+    /// Returns the book that has watched the run up to the current time.
+    pub fn book(&self) -> &Book {
+        &self.book
+    }
+
+    /// Returns the clients' requests up to [`Timeline::known_to`].
+    pub fn requests(&self) -> &RequestHistory {
+        &self.requests
+    }
+
+    /// Returns the world at [`Timeline::known_to`], with its book. Its trace may be empty.
+    pub fn furthest(&self) -> (&World, &Book) {
+        match &self.furthest {
+            Some(furthest) if self.now() < self.known_to => (&furthest.world, &furthest.book),
+            _ => (&self.world, &self.book),
+        }
     }
 
     pub fn now(&self) -> SimTime {
@@ -175,6 +215,7 @@ impl Timeline {
                 self.step();
                 self.checkpoint_if_due();
             }
+            self.requests.sample_before(&self.world, stop + Dur::us(1));
             self.world.run_until(stop);
             let Some((at, action)) = action else {
                 self.record_new_facts();
@@ -188,7 +229,11 @@ impl Timeline {
     /// Dispatches an event, and stops recording debug events once the trace is too long.
     /// Checking this on every step ensures that all replays record the same events.
     fn step(&mut self) {
+        if let Some(next) = self.world.next_time() {
+            self.requests.sample_before(&self.world, next);
+        }
         self.world.step();
+        self.book.watch_notices(&self.world);
         if self.world.trace.events.len() >= self.max_debug_facts {
             self.world.trace.level = self.world.trace.level.min(Level::Notice);
         }
@@ -227,6 +272,8 @@ impl Timeline {
         self.record.events.truncate(self.world.trace.events.len());
         self.commands.retain(|&i| i < self.record.events.len());
         self.checkpoints.retain(|checkpoint| checkpoint.world.now() <= self.world.now());
+        self.requests.forget_after(self.world.now());
+        self.furthest = None;
         self.formed_at = self.world.formed_at;
         self.known_to = self.world.now();
     }
@@ -296,6 +343,9 @@ impl Timeline {
         if !goes_back && checkpoint.world.dispatched() <= self.world.dispatched() {
             return;
         }
+        if self.now() >= self.known_to {
+            self.furthest = Some(Arc::new(self.snapshot()));
+        }
         let mut world = checkpoint.world.clone();
         // Reuse the facts that both worlds share instead of copying them, because the record can be
         // long.
@@ -310,6 +360,7 @@ impl Timeline {
         }
         self.actions_done = checkpoint.actions_done;
         self.world = world;
+        self.book = checkpoint.book.clone();
     }
 
     fn checkpoint_if_due(&mut self) {
@@ -319,23 +370,25 @@ impl Timeline {
         }
     }
 
-    fn checkpoint(&mut self) {
+    fn snapshot(&mut self) -> Checkpoint {
         self.record_new_facts();
         let events = std::mem::take(&mut self.world.trace.events);
         let world = self.world.clone();
         self.world.trace.events = events;
-        let unanswered = self.unanswered(&self.world.trace.events);
-        let facts = self.world.trace.events.len();
-        let weight = Weight::of(&world);
-        let actions_done = self.actions_done;
-        self.checkpoints.push(Arc::new(Checkpoint {
+        Checkpoint {
+            weight: Weight::of(&world).with_own(self.book.bytes()),
             world,
-            facts,
-            actions_done,
-            unanswered,
-            weight,
-        }));
-        while self.checkpoints.len() > 1 && self.checkpoint_bytes() > BUDGET {
+            book: self.book.clone(),
+            facts: self.world.trace.events.len(),
+            actions_done: self.actions_done,
+            unanswered: self.unanswered(&self.world.trace.events),
+        }
+    }
+
+    fn checkpoint(&mut self) {
+        let checkpoint = self.snapshot();
+        self.checkpoints.push(Arc::new(checkpoint));
+        while self.checkpoints.len() > 1 && self.checkpoint_bytes() > self.budget {
             self.checkpoints = self.checkpoints.drain(..).step_by(2).collect();
             self.spacing *= 2;
         }

@@ -31,7 +31,7 @@ impl Scene<'_> {
         if of_failover.is_empty() {
             arrows.extend(self.command_arrows());
         }
-        if subject.transcript.is_empty() && !cue.has(&Pointer::LastWrite) {
+        if subject.transcript.is_empty() && !cue.has(&Pointer::CommandWrite) {
             arrows.retain(|arrow| arrow.from != self.operator());
         }
         for MovingSlot { slot, from, to } in self.moving_slots() {

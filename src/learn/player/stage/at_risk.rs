@@ -1,9 +1,8 @@
 //! Finds the acknowledged writes that no replica has.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::shards::StageShard;
-use super::writes::AckedWrite;
 use super::{Cue, Scene};
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::Id;
@@ -14,26 +13,31 @@ use engine::world::probe::view::Process;
 /// Acknowledged writes that would be lost if a replica took over now.
 #[derive(Default)]
 pub(super) struct AtRisk {
-    by_master: BTreeMap<usize, WriteSet>,
+    pub parts: Vec<WritesAtRisk>,
+}
+
+/// The writes of one writer that only one master has.
+pub(super) struct WritesAtRisk {
+    master: usize,
+    /// `None` for the commands of the scenario and the user.
+    pub client: Option<HostId>,
+    pub writes: WriteSet,
+    /// Leaves out those that are lost already.
+    pub count: u64,
 }
 
 impl AtRisk {
     pub fn on(&self, master: usize) -> u64 {
-        self.by_master.get(&master).map_or(0, WriteSet::len)
+        self.parts.iter().filter(|part| part.master == master).map(|part| part.count).sum()
     }
 
     pub fn total(&self) -> u64 {
-        self.by_master.values().map(WriteSet::len).sum()
+        self.parts.iter().map(|part| part.count).sum()
     }
 
     /// Returns the masters that have such writes.
     pub fn masters(&self) -> BTreeSet<HostId> {
-        let masters = self.by_master.keys().filter(|&&master| self.on(master) > 0);
-        masters.map(|&master| HostId::new(master)).collect()
-    }
-
-    pub fn contains(&self, client: HostId, write: AckedWrite) -> bool {
-        self.by_master.values().any(|writes| write.is_in(writes, client))
+        self.parts.iter().map(|part| HostId::new(part.master)).collect()
     }
 }
 
@@ -54,14 +58,24 @@ impl Scene<'_> {
             }
             let replicas: Vec<HostId> = replicas.into_iter().map(HostId::new).collect();
             let owns = |slot| self.shard_for(slot) == Some(index);
-            let writes = unreplicated(self.world, HostId::new(master), &replicas, owns);
-            // Writes that are lost already are no longer at risk.
-            let lost = self.accounts.lost_at(self.now());
-            if lost.is_none_or(|lost| writes.count_not_in(lost, self.world) > 0) {
-                at_risk.by_master.insert(master, writes);
+            for (client, writes) in unreplicated(self.world, HostId::new(master), &replicas, owns) {
+                let count = writes.count_not_in(&self.lost_of(client), self.world);
+                if count > 0 {
+                    at_risk.parts.push(WritesAtRisk { master, client, writes, count });
+                }
             }
         }
         at_risk
+    }
+
+    pub(super) fn lost_of(&self, client: Option<HostId>) -> WriteSet {
+        let mut writes = WriteSet::default();
+        for part in self.totals.losses.iter().flat_map(|lost| &lost.by_writer) {
+            if part.client == client {
+                writes.add_all(&part.writes);
+            }
+        }
+        writes
     }
 
     /// Whether something keeps a replica from following its master closely.

@@ -1,16 +1,16 @@
 //! How each client's writes are going, in a few words.
 
-use super::writes::{EndedWrite, only_reads, waits_for_replicas};
+use super::writes::{only_reads, waits_for_replicas};
 use super::{Actor, ActorKind, Cue, Phrase, Scene};
 use crate::learn::player::{ink::Ink, last_action::is_command};
 use crate::slot::SLOTS;
-use engine::base::{Dur, tr};
-use engine::redis::tools::clients::ClientSpec;
+use engine::base::{Dur, SimTime, tr};
+use engine::check::ledger::{RequestCounts, SUCCESS_PERIOD};
 
 /// Clients are judged by their writes in this time, so that the counts are rates.
 const WINDOW: Dur = Dur::secs(1);
-/// A client has recovered after this many successful writes in a row.
-const PROOF: usize = 10;
+/// A client has recovered if its writes have only succeeded for this long.
+const PROOF: Dur = Dur::ms(100);
 
 enum ClientProgress {
     OnlyReads,
@@ -20,21 +20,20 @@ enum ClientProgress {
     Unconfirmed,
     AllFail,
     AllSucceed {
-        succeeded: usize,
+        succeeded: u64,
     },
     SomeFail {
-        succeeded: usize,
-        failed: usize,
+        succeeded: u64,
+        failed: u64,
     },
 }
 
 impl Scene<'_> {
     /// Returns the scenario's clients, and the operator's redis-cli if it is used.
     pub(super) fn client_actors(&self, cue: &Cue) -> Vec<Actor> {
-        let recent = self.writes_since(self.ago(WINDOW));
         let mut actors = Vec::new();
         for client in self.client_hosts() {
-            let progress = self.client_progress(client, &recent);
+            let progress = self.client_progress(client);
             let lines = Vec::from_iter(progress.map(|it| self.describe_progress(it)));
             actors.push(Actor { lines, ..self.client_actor(client, cue) });
         }
@@ -55,31 +54,49 @@ impl Scene<'_> {
     }
 
     /// Returns `None` if the writes of the client are not known.
-    fn client_progress(&self, client: usize, recent: &[EndedWrite]) -> Option<ClientProgress> {
+    fn client_progress(&self, client: usize) -> Option<ClientProgress> {
         let spec = self.client_spec(client);
-        let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
-        if is_silent || self.world.formed_at.is_none() {
+        if !self.is_counted(client) || self.world.formed_at.is_none() {
             return None;
         }
         if only_reads(spec) {
             return Some(ClientProgress::OnlyReads);
         }
-        let own = recent.iter().filter(|write| write.client == client);
-        let succeeded = own.clone().filter(|write| write.succeeded()).count();
-        let failed = own.clone().count() - succeeded;
+        let recent = self.latest_requests(client);
+        let succeeded = recent.acked;
+        let failed = recent.failed();
         // The last second may have begun in another state than the present one.
         let is_all_down = self.is_all_down();
-        let has_recovered = !self.is_down() && own.rev().take(PROOF).all(EndedWrite::succeeded);
+        let latest = self.requests_between(client, self.ago(PROOF), self.now());
+        let has_recovered = !self.is_down() && latest.acked > 0 && latest.failed() == 0;
         Some(match (succeeded, failed) {
-            (1.., 1..) if has_recovered => ClientProgress::Beginning,
+            (0, 0) | (_, 1..) if has_recovered => ClientProgress::Beginning,
             (1.., 1..) if is_all_down => ClientProgress::AllFail,
-            (_, 0) if self.now() < self.formed_at() + WINDOW => ClientProgress::Beginning,
+            (_, 0) if self.now() < self.formed_at() + WINDOW + SUCCESS_PERIOD => {
+                ClientProgress::Beginning
+            }
             (0, 0) => ClientProgress::Stalled,
             (0, _) if waits_for_replicas(spec) => ClientProgress::Unconfirmed,
             (0, _) => ClientProgress::AllFail,
             (_, 0) => ClientProgress::AllSucceed { succeeded },
             _ => ClientProgress::SomeFail { succeeded, failed },
         })
+    }
+
+    /// Counts the requests in the latest [`WINDOW`] for which they are known exactly.
+    fn latest_requests(&self, client: usize) -> RequestCounts {
+        let end = self.now().0 - self.now().0 % SUCCESS_PERIOD.0;
+        self.requests_between(client, SimTime(end.saturating_sub(WINDOW.0)), SimTime(end))
+    }
+
+    /// Whether no write of a client has succeeded since the latest one failed.
+    pub(super) fn has_failed_last(&self, client: usize) -> bool {
+        let history = self.timeline.requests();
+        let index = client - self.node_count();
+        let now = history.sample_now(self.world, index).counts;
+        let earlier = history.samples_until(index, self.now()).iter().rev();
+        let mut since_last_ack = earlier.take_while(|sample| sample.counts.acked == now.acked);
+        since_last_ack.any(|sample| sample.counts.failed() < now.failed())
     }
 
     fn describe_progress(&self, progress: ClientProgress) -> Phrase {

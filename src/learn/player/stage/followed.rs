@@ -9,7 +9,7 @@ use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::key_slot;
 use engine::base::{Bytes, Id, tr};
 use engine::trace::HostId;
-use engine::world::probe::last_write::{LastWrite, StoredKey, keys_of, written_key};
+use engine::world::probe::command_writes::{CommandWrite, StoredKey, keys_of, written_key};
 
 const MAX_NAMED_KEYS: usize = 3;
 /// Only this many steps before and after the present are searched for keys.
@@ -95,7 +95,7 @@ impl Scene<'_> {
     }
 
     /// Returns what the latest write has done, once a node has accepted it.
-    fn effect(&self) -> Option<&LastWrite> {
+    fn effect(&self) -> Option<&CommandWrite> {
         let write = self.followed_write().filter(|it| it.exchange.status == CommandStatus::Done)?;
         self.world.last_write().filter(|effect| effect.key == write.key)
     }
@@ -129,7 +129,7 @@ impl Scene<'_> {
 
     /// Returns the running nodes that have what the latest write has stored.
     pub(super) fn holders(&self) -> Vec<usize> {
-        let Some(LastWrite { key, after: Some(after), .. }) = self.effect() else {
+        let Some(CommandWrite { key, after: Some(after), .. }) = self.effect() else {
             return Vec::new();
         };
         let holds =
@@ -202,7 +202,7 @@ impl Scene<'_> {
         Span::new(tr!(self.lang, "{node}: {reply}", "{node}：{reply}"), ink)
     }
 
-    fn fate(&self, effect: &LastWrite, acknowledger: usize) -> WriteFate {
+    fn fate(&self, effect: &CommandWrite, acknowledger: usize) -> WriteFate {
         if effect.after == effect.before {
             return WriteFate::NoChange;
         }

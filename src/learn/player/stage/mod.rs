@@ -14,6 +14,7 @@ mod believed_map;
 mod blind;
 mod candidacy;
 mod caption;
+mod client_bands;
 mod clients;
 mod commands;
 mod conf;
@@ -63,13 +64,13 @@ pub(crate) use subject::MAX_FIGURES;
 pub(crate) use table::{NodeGroup, StageTable};
 pub(crate) use timeline::{DURATION_WIDTH, FigureRoom, Lane, LaneMessage, PhaseColumn, TimeFigure};
 
-use std::{cell::OnceCell, collections::BTreeMap};
+use std::{cell::OnceCell, collections::BTreeMap, sync::Arc};
 
 use self::{
     at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, shards::StageShard,
     sides::PartitionSides, timeline::Story,
 };
-use super::{accounts::Accounts, ink::Ink};
+use super::{accounts::Accounts, ink::Ink, totals::Totals};
 use crate::analysis::explain::prospect::Prospect;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Dur, Id, Lang, SimTime, tr};
@@ -137,7 +138,6 @@ impl Cue {
 pub(crate) struct RunMoment<'a> {
     pub timeline: &'a Timeline,
     pub lanes: &'a Lanes,
-    /// Lost writes are shown as far as they have been counted.
     pub accounts: &'a Accounts,
     pub lang: Lang,
 }
@@ -154,6 +154,7 @@ pub(crate) struct Scene<'a> {
     view: ClusterView,
     service: Service,
     account: Account,
+    totals: Arc<Totals>,
     prospects: &'a [Prospect],
     derived: SceneCache<'a>,
 }
@@ -187,6 +188,7 @@ impl<'a> Scene<'a> {
             view: world.view_in(Observer::Truth, moment.lang),
             service,
             account,
+            totals: moment.accounts.totals(moment.timeline),
             prospects: moment.accounts.prospects(moment.timeline),
             derived: SceneCache::default(),
         };

@@ -8,7 +8,7 @@ use engine::world::probe::view::HealthLevel;
 impl Scene<'_> {
     pub fn status(&self) -> Vec<Span> {
         let mut spans = vec![self.main_status()];
-        let lost = self.accounts.at(self.now()).map_or(0, |ledger| ledger.lost);
+        let lost = self.totals.lost();
         if lost > 0 {
             spans.push(Span::new(tr!(self.lang, "lost {lost}", "丢失 {lost}"), Ink::Bad));
         }

@@ -73,7 +73,7 @@ impl Scene<'_> {
         let mut figures = Vec::new();
         for pointer in &cue.pointers {
             figures.extend(match pointer {
-                Pointer::LastWrite => self.write_figure(),
+                Pointer::CommandWrite => self.write_figure(),
                 Pointer::Beliefs => self.beliefs_figure(cue),
                 _ => self.rows_for(pointer, cue).map(Figure::new),
             });

@@ -1,11 +1,11 @@
-//! The clients' writes: where they go, and what has become of each.
+//! The clients' writes: where they go, and when each has ended.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::{AtRisk, Scene};
 use engine::base::{Dur, Id, NodeTime, SimTime};
-use engine::check::ledger::WriteSet;
+use engine::check::ledger::{RequestCounts, WriteSet};
 use engine::redis::tools::clients::{App, ClientSpec, Outcome, topology};
 use engine::trace::{Fact, HostId};
 
@@ -43,7 +43,7 @@ pub(super) enum WriteGrade {
 
 /// Identifies a client's write in a [`WriteSet`].
 #[derive(Clone, Copy)]
-pub(super) struct AckedWrite {
+struct AckedWrite {
     key: u32,
     number: u32,
 }
@@ -53,15 +53,16 @@ impl AckedWrite {
     fn in_sequence(index: usize) -> AckedWrite {
         AckedWrite { key: 0, number: index as u32 + 1 }
     }
-
-    pub fn is_in(self, writes: &WriteSet, client: HostId) -> bool {
-        writes.contains(client, self.key, self.number)
-    }
 }
 
 impl EndedWrite {
     pub fn succeeded(&self) -> bool {
         self.acked.is_some()
+    }
+
+    pub fn is_in(&self, writes: &WriteSet, client: HostId) -> bool {
+        let is_among = |acked: AckedWrite| writes.contains(client, acked.key, acked.number);
+        self.client == client.index() && self.acked.is_some_and(is_among)
     }
 }
 
@@ -71,7 +72,25 @@ impl Scene<'_> {
         self.writes_between(from, self.now())
     }
 
-    fn writes_between(&self, from: SimTime, to: SimTime) -> Vec<EndedWrite> {
+    /// Counts the requests of a client that have ended between two times. Successes are exact only
+    /// for multiples of [`engine::check::ledger::SUCCESS_PERIOD`], and for the present.
+    pub(super) fn requests_between(
+        &self,
+        client: usize,
+        from: SimTime,
+        to: SimTime,
+    ) -> RequestCounts {
+        let history = self.timeline.requests();
+        let index = client - self.node_count();
+        let last = if to < self.now() {
+            history.counts_at(index, to)
+        } else {
+            history.sample_now(self.world, index).counts
+        };
+        last - history.counts_at(index, from)
+    }
+
+    pub(super) fn writes_between(&self, from: SimTime, to: SimTime) -> Vec<EndedWrite> {
         let mut writes = Vec::new();
         for event in self.events_since(from).iter().take_while(|event| event.at <= to) {
             let (slot, acked) = match event.fact {
@@ -172,16 +191,23 @@ impl Scene<'_> {
 
     /// Returns the writes of this time, with both its ends.
     pub(super) fn graded_writes(&self, time: Range<SimTime>, at_risk: &AtRisk) -> Vec<GradedWrite> {
-        let lost = self.accounts.lost_at(self.now());
         let mut graded = Vec::new();
         for write in self.writes_between(time.start.max(self.formed_at()), time.end) {
             let client = HostId::new(write.client);
             let grade = match write.acked {
                 None => WriteGrade::Failed,
-                Some(acked) if lost.is_some_and(|lost| acked.is_in(lost, client)) => {
+                _ if self
+                    .totals
+                    .losses
+                    .iter()
+                    .flat_map(|it| &it.by_writer)
+                    .any(|it| write.is_in(&it.writes, client)) =>
+                {
                     WriteGrade::Lost
                 }
-                Some(acked) if at_risk.contains(client, acked) => WriteGrade::AtRisk,
+                _ if at_risk.parts.iter().any(|it| write.is_in(&it.writes, client)) => {
+                    WriteGrade::AtRisk
+                }
                 Some(_) => WriteGrade::Safe,
             };
             graded.push(GradedWrite { write, grade });

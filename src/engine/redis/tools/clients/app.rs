@@ -216,6 +216,14 @@ impl App {
         self.lanes.iter().filter(|lane| lane.stage == Activity::Sent).map(|lane| lane.node)
     }
 
+    /// Returns when the oldest command in flight began, and the node that it is waiting for.
+    pub(super) fn oldest_request(&self) -> Option<(NodeTime, Option<Addr>)> {
+        let in_flight = self.lanes.iter().filter(|lane| lane.is_in_flight());
+        let lane = in_flight.min_by_key(|lane| lane.began)?;
+        let node = self.topology.nodes.get(usize::from(lane.node)).filter(|_| lane.can_time_out());
+        Some((lane.began, node.copied()))
+    }
+
     /// Returns the longest time in which the client tried in vain to write to a shard.
     pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
         self.history.outages.longest_struggle(self.overdue_writes(now), now)

@@ -3,6 +3,7 @@
 
 use super::{Answer, Client, ClientSpec, EXPIRE, Outcome, SEND, Write, classify_reply};
 use crate::base::{Dur, NodeTime};
+use crate::redis::Addr;
 use crate::redis::request::request;
 use crate::redis::{Cx, Input, Message, Timer};
 use crate::resp::Value;
@@ -33,6 +34,22 @@ impl State {
 }
 
 impl Client {
+    /// Returns when the oldest request in flight began, and the node that it is waiting for.
+    pub(crate) fn oldest_request(&self) -> Option<(NodeTime, Option<Addr>)> {
+        match &self.spec {
+            ClientSpec::Writer { node, .. } => {
+                Some((self.writes.get(self.probe.oldest_unanswered)?.sent, Some(*node)))
+            }
+            _ => self.app()?.oldest_request(),
+        }
+    }
+
+    /// Returns whether this is a writer that has lost its connection, and opens no other.
+    pub(crate) fn has_given_up(&self) -> bool {
+        let is_writer = matches!(self.spec, ClientSpec::Writer { reconnects: false, .. });
+        is_writer && self.has_begun && !self.probe.conn.is_some()
+    }
+
     pub(super) fn begin_probe(&mut self, cx: &mut Cx<'_>) {
         self.probe.began = cx.now;
         if let ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } = &self.spec {

@@ -279,6 +279,15 @@ impl SentinelClient {
         self.addrs.get(self.current_addr).copied().or(self.spec.addr)
     }
 
+    /// Returns when the oldest write in flight was sent, and where to. Without a connection, that
+    /// is the time of the last acknowledgement.
+    pub(crate) fn oldest_request(&self) -> Option<(NodeTime, Option<Addr>)> {
+        if self.running && self.state != ClientState::Connected {
+            return self.acks.last().map(|&(_, at, _)| (at, None));
+        }
+        Some((self.inflight.front()?.sent_at, self.master()))
+    }
+
     pub fn writes_in_flight(&self) -> u64 {
         self.inflight.len() as u64
     }

@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 
 use crate::analysis::explain::outage::{describe_setback, why_stuck};
+use crate::learn::player::last_action::LastAction;
 use crate::learn::player::stage::{Cue, Scene, Situation, Span};
-use crate::learn::player::{ink::Ink, text::about};
+use crate::learn::player::{ink::Ink, text::about, totals::LostWrites};
 use engine::base::{Dur, Id, SimTime, localized, tr};
-use engine::check::Cause;
+use engine::check::{Cause, ledger::RequestCounts};
 use engine::redis::tools::clients::ClientSpec;
 use engine::service::StuckClient;
 use engine::trace::HostId;
+use engine::world::plan::Action;
 
 /// For this long, harm that is over is still news.
 const HARM_SHOWN: Dur = Dur::secs(10);
@@ -39,12 +41,12 @@ impl Scene<'_> {
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
     /// is old news.
     pub(in crate::learn::player::stage) fn loss(&self) -> Option<CauseCount> {
-        let (at, cause) = self.accounts.latest_cause_of_loss(self.now())?;
-        let count = *self.accounts.at(self.now())?.lost_by_cause.get(&cause)?;
+        let LostWrites { at, cause, .. } = *self.totals.losses.last()?;
+        let count = self.totals.lost_by(cause);
         let has_later_outage = self.account.outages.last().is_some_and(|it| it.span.from > at);
         let is_outdated = has_later_outage || !self.is_news(at);
         let is_shown = at >= self.ago(HARM_SHOWN) || !is_outdated;
-        (count > 0 && is_shown).then_some(CauseCount { cause, count })
+        is_shown.then_some(CauseCount { cause, count })
     }
 
     pub(super) fn lesson_on_loss(&self) -> Option<&'static str> {
@@ -81,8 +83,7 @@ impl Scene<'_> {
 
     fn lost_writes(&self) -> Option<String> {
         let latest = self.loss()?;
-        let ledger = self.accounts.at(self.now())?;
-        Some(self.describe_loss(ledger.lost, latest))
+        Some(self.describe_loss(self.totals.lost(), latest))
     }
 
     fn risk(&self) -> Option<String> {
@@ -91,20 +92,33 @@ impl Scene<'_> {
         (!masters.is_empty()).then(|| self.describe_risk(at_risk.total(), &masters))
     }
 
-    /// Counts the recent reads that have returned an outdated value.
+    /// Counts the reads that have returned an outdated value, if there has been one recently.
     fn stale_reads(&self) -> Option<String> {
-        let now = self.accounts.at(self.now())?;
-        let before = self.accounts.at(self.ago(HARM_SHOWN));
-        let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
-        let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
-        if stale == 0 {
-            return None;
-        }
+        let is_affected = |&client: &usize| {
+            self.requests_between(client, self.ago(HARM_SHOWN), self.now()).stale_reads > 0
+        };
+        self.client_hosts().find(is_affected)?;
+        let RequestCounts { stale_reads, reads, .. } = self.totals.requests;
         Some(tr!(
             self.lang,
-            "{stale} of the last {reads} reads returned an outdated value.",
-            "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
+            "{stale_reads} of {reads} reads have returned an outdated value.",
+            "{reads} 次读取中，有 {stale_reads} 次读到了旧值。"
         ))
+    }
+
+    /// Says that a failover, an outage or a partition is over, and has lost nothing.
+    pub(super) fn nothing_lost(&self) -> Option<Span> {
+        let has_healed = LastAction::of(self.world, |_| true)
+            .is_some_and(|last| matches!(last.action, Action::Heal { .. }));
+        let is_over = self.has_recovered() || self.situation() == Situation::Restored || has_healed;
+        let is_measured = self.totals.acked() > 0 && !self.is_down();
+        let is_safe = || {
+            self.totals.losses.is_empty()
+                && !self.service.has_two_masters()
+                && self.writes_at_risk(&Cue::default()).total() == 0
+        };
+        let text = tr!(self.lang, "No acknowledged write was lost.", "已确认的写入没有丢失。");
+        (is_over && is_measured && is_safe()).then(|| Span::new(text, Ink::Text))
     }
 
     /// Finds a client whose writes fail while all slots are served.
@@ -120,14 +134,9 @@ impl Scene<'_> {
     fn tied_client(&self) -> Option<String> {
         let is_tied =
             |client: &usize| matches!(self.client_spec(*client), ClientSpec::Writer { .. });
-        let tied = Vec::from_iter(self.client_hosts().filter(is_tied));
-        if tied.is_empty() {
-            return None;
-        }
-        let writes = self.writes_since(self.ago(FAILURE_WINDOW));
-        let client = tied.into_iter().find(|&client| {
-            let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
-            latest.is_some_and(|write| !write.succeeded())
+        let client = self.client_hosts().filter(is_tied).find(|&client| {
+            let recent = self.requests_between(client, self.ago(FAILURE_WINDOW), self.now());
+            recent.failed() > 0 && self.has_failed_last(client)
         })?;
         let node = self.name(*self.write_targets(client).first()?);
         let client = self.name(client);
@@ -145,11 +154,10 @@ impl Scene<'_> {
         if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
             return None;
         }
-        let mut writes = self.writes_since(since);
-        let client = writes.iter().find(|write| !write.succeeded())?.client;
-        writes.retain(|write| write.client == client);
-        let failed = writes.iter().filter(|write| !write.succeeded()).count();
-        let all = writes.len();
+        let recent = |client| (client, self.requests_between(client, since, self.now()));
+        let (client, counts) = self.client_hosts().map(recent).find(|(_, it)| it.failed() > 0)?;
+        let failed = counts.failed();
+        let all = failed + counts.acked;
         let client = self.name(client);
         Some(tr!(
             self.lang,

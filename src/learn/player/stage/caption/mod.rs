@@ -82,6 +82,7 @@ impl Scene<'_> {
             all.extend(self.stray_masters().map(plain));
             all.extend(self.explain_shortcut().map(plain));
         }
+        all.extend(self.nothing_lost());
         all.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
         all
     }
@@ -97,6 +98,7 @@ impl Scene<'_> {
         if is_urgent {
             all.extend(self.explain_protection());
         }
+        all.extend(self.nothing_lost());
         all.extend(action.meaning.into_iter().chain(weakness).map(plain));
         if !is_urgent && (action.has_changed_something || self.is_unprotected()) {
             all.extend(self.explain_protection());

@@ -11,7 +11,7 @@ use engine::base::{Bytes, Id};
 use engine::redis::server::command::{self, CommandFlags};
 use engine::redis::tools::cli::{CommandLine, Operation};
 use engine::trace::HostId;
-use engine::world::probe::last_write::keys_of;
+use engine::world::probe::command_writes::keys_of;
 use engine::world::{World, plan::Action};
 
 /// A command whose reply the caption explains.

@@ -1,9 +1,10 @@
-//! What the operator's latest write has done to its key. A reply does not tell: `INCR`, `LPUSH` or
+//! What the operator's writes have done to their keys. A reply does not tell: `INCR`, `LPUSH` or
 //! `SET NX` would each need a rule of their own. Nothing in a run reads this.
 
-use crate::base::Bytes;
+use crate::base::{Bytes, SimTime};
 use crate::redis::data::keyspace::Object;
 use crate::redis::server::command::{self, CommandFlags};
+use crate::resp::Value;
 use crate::trace::{FactId, HostId};
 use crate::world::World;
 
@@ -16,12 +17,28 @@ pub struct StoredKey {
 }
 
 #[derive(Clone, Debug)]
-pub struct LastWrite {
+pub struct CommandWrite {
     command: FactId,
+    pub node: HostId,
     pub key: Bytes,
     pub before: Option<StoredKey>,
     /// The same as `before` until the reply has come.
     pub after: Option<StoredKey>,
+    /// `None` unless a reply has confirmed it, and it has changed the key.
+    pub acked_at: Option<SimTime>,
+    has_reply: bool,
+}
+
+impl CommandWrite {
+    /// Returns what it has left in its key.
+    pub(crate) fn value(&self) -> Option<&Object> {
+        self.after.as_ref().map(|after| &after.object)
+    }
+
+    pub(crate) fn has_expired(&self, w: &World) -> bool {
+        let now_ms = w.hosts[self.node].clock.read(w.now()).ms();
+        self.after.as_ref().and_then(|after| after.expires).is_some_and(|at| at <= now_ms)
+    }
 }
 
 /// Returns the keys that a request names.
@@ -40,8 +57,12 @@ pub fn written_key(words: &[Bytes]) -> Option<Bytes> {
 }
 
 impl World {
-    pub fn last_write(&self) -> Option<&LastWrite> {
-        self.last_write.as_ref()
+    pub fn last_write(&self) -> Option<&CommandWrite> {
+        self.command_writes.last()
+    }
+
+    pub fn command_writes(&self) -> &[CommandWrite] {
+        &self.command_writes
     }
 
     /// Returns a key as a running server has it, in the first database that does.
@@ -59,14 +80,27 @@ impl World {
     ) {
         if let Some(key) = written_key(words) {
             let before = self.stored_key(node, &key);
-            self.last_write = Some(LastWrite { command, key, after: before.clone(), before });
+            self.command_writes.push(CommandWrite {
+                command,
+                node,
+                key,
+                after: before.clone(),
+                before,
+                acked_at: None,
+                has_reply: false,
+            });
         }
     }
 
-    pub(in crate::world) fn note_reply(&mut self, node: HostId, command: FactId) {
-        if let Some(write) = self.last_write.take_if(|write| write.command == command) {
-            let after = self.stored_key(node, &write.key);
-            self.last_write = Some(LastWrite { after, ..write });
-        }
+    pub(in crate::world) fn note_reply(&mut self, node: HostId, command: FactId, reply: &Value) {
+        let is_answered = |write: &CommandWrite| write.command == command && !write.has_reply;
+        let Some(index) = self.command_writes.iter().rposition(is_answered) else { return };
+        let after = self.stored_key(node, &self.command_writes[index].key);
+        let is_confirmed = !reply.is_error() && self.server(node).is_some();
+        let now = self.now();
+        let write = &mut self.command_writes[index];
+        write.acked_at = (is_confirmed && after != write.before).then_some(now);
+        write.after = after;
+        write.has_reply = true;
     }
 }

@@ -1,0 +1,109 @@
+//! The words and the colour of a client's band.
+
+use super::episodes::Harm;
+use super::{Episode, EpisodeKind};
+use crate::learn::player::ink::Ink;
+use crate::learn::player::stage::timeline::{Band, Tone};
+use crate::learn::player::stage::writes::waits_for_replicas;
+use crate::learn::player::stage::{Phrase, Scene};
+use engine::base::{Dur, Id, SimTime, tr};
+
+/// A client without a successful request in a band of this length is idle.
+const IDLE_TIME: Dur = Dur::secs(2);
+
+impl Scene<'_> {
+    pub(super) fn calm_band(&self, clients: &[usize], from: SimTime, to: SimTime) -> Band {
+        let has_succeeded = |&client: &usize| {
+            let counts = self.requests_between(client, from, to);
+            counts.acked + counts.reads > 0
+        };
+        let text = if clients.iter().any(has_succeeded) {
+            tr!(self.lang, "ok", "正常")
+        } else if to >= from + IDLE_TIME {
+            tr!(self.lang, "idle", "空闲")
+        } else {
+            String::new()
+        };
+        Band { from, label: Phrase::new(text, Ink::Faint), tone: Tone::Calm }
+    }
+
+    pub(super) fn describe_episode(&self, clients: &[usize], episode: &Episode) -> Band {
+        let forms = match episode.kind {
+            EpisodeKind::Harm(harm) => self.harm_forms(clients, harm, episode.is_open),
+            EpisodeKind::Wait(Some(node)) => {
+                let node = self.name(node.index());
+                vec![
+                    tr!(self.lang, "no reply from {node}", "{node} 没有响应"),
+                    tr!(self.lang, "no reply", "没有响应"),
+                ]
+            }
+            EpisodeKind::Wait(None) => {
+                vec![tr!(self.lang, "requests wait", "请求在等待"), tr!(self.lang, "waits", "等待")]
+            }
+            EpisodeKind::Disconnected => vec![
+                tr!(self.lang, "disconnected", "连接已断开"),
+                tr!(self.lang, "stopped", "已停止"),
+            ],
+        };
+        let from = episode.time.from;
+        match episode.kind {
+            EpisodeKind::Harm(Harm { lost: 1.., .. }) => {
+                Band { from, label: Phrase::of(forms, Ink::Bad), tone: Tone::Harm }
+            }
+            _ => Band { from, label: Phrase::of(forms, Ink::Warn), tone: Tone::Doubt },
+        }
+    }
+
+    /// Each shorter form leaves out the least of the harms.
+    fn harm_forms(&self, clients: &[usize], harm: Harm, is_open: bool) -> Vec<String> {
+        let parts = self.harm_parts(clients, harm);
+        let mut forms = Vec::new();
+        if is_open {
+            forms.push(tr!(self.lang, "{} so far", "至今 {}", parts.join(" · ")));
+        }
+        for count in (1..=parts.len()).rev() {
+            forms.push(parts[..count].join(" · "));
+        }
+        forms
+    }
+
+    /// Returns each count with its word, the worst first. Requests of the kind that the lane is
+    /// named after need no noun.
+    fn harm_parts(&self, clients: &[usize], harm: Harm) -> Vec<String> {
+        let lang = self.lang;
+        let Harm { requests, lost, at_risk } = harm;
+        let failed = requests.failed();
+        let stale = requests.stale_reads;
+        let failed_reads = requests.failed_reads;
+        let dropped = requests.dropped;
+        let is_about_reads = self.is_about_reads(clients);
+        let fail = |count: u64| match count {
+            1 => tr!(lang, "1 fails", "1 失败"),
+            _ => tr!(lang, "{count} fail", "{count} 失败"),
+        };
+        let writes = if clients.iter().all(|&it| waits_for_replicas(self.client_spec(it))) {
+            tr!(lang, "{failed} unconfirmed", "{failed} 未确认")
+        } else if is_about_reads {
+            tr!(lang, "writes: {}", "写入 {}", fail(failed))
+        } else {
+            fail(failed)
+        };
+        let reads = if is_about_reads {
+            fail(failed_reads)
+        } else {
+            tr!(lang, "reads: {}", "读取 {}", fail(failed_reads))
+        };
+        let mut parts = vec![
+            (lost, tr!(lang, "{lost} lost", "{lost} 丢失")),
+            (at_risk, tr!(lang, "{at_risk} at risk", "{at_risk} 可能丢失")),
+            (stale, tr!(lang, "{stale} stale", "{stale} 读到旧值")),
+        ];
+        if is_about_reads {
+            parts.extend([(failed_reads, reads), (failed, writes)]);
+        } else {
+            parts.extend([(failed, writes), (failed_reads, reads)]);
+        }
+        parts.push((dropped, tr!(lang, "{dropped} dropped", "{dropped} 未发出")));
+        parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
+    }
+}
