@@ -1,7 +1,7 @@
 //! Goes to the moments that matter in a run.
 
 use super::Model;
-use crate::learn::player::{outline::Outline, stage::RunMoment};
+use crate::learn::player::{outline::Outline, run_bar::RunBar, stage::RunMoment};
 
 impl Model {
     pub(super) fn go_to_next_moment(&mut self) {
@@ -14,11 +14,15 @@ impl Model {
         self.seek(previous);
     }
 
-    fn outline(&self) -> Outline {
+    pub(crate) fn run_bar(&self) -> RunBar {
+        self.run_moment().run_bar(&self.outline(), self.end())
+    }
+
+    pub(crate) fn outline(&self) -> Outline {
         Outline::of_plan(&self.timeline.plan(), self.seed)
     }
 
-    fn run_moment(&self) -> RunMoment<'_> {
+    pub(crate) fn run_moment(&self) -> RunMoment<'_> {
         RunMoment {
             timeline: &self.timeline,
             lanes: &self.lanes,

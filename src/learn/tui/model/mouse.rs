@@ -4,7 +4,9 @@ use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;
 
 use super::Model;
-use crate::learn::tui::{keys::Action, stage};
+use crate::learn::tui::keys::Action;
+use crate::learn::tui::stage::{self, Control};
+use engine::base::Dur;
 
 impl Model {
     pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
@@ -12,6 +14,7 @@ impl Model {
         let at = Position { x: mouse.column, y: mouse.row };
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(at),
+            MouseEventKind::Drag(MouseButton::Left) => self.drag(at),
             MouseEventKind::ScrollUp => self.turn_wheel(Action::Up, Action::ScrollUp),
             MouseEventKind::ScrollDown => self.turn_wheel(Action::Down, Action::ScrollDown),
             _ => {}
@@ -37,6 +40,25 @@ impl Model {
     }
 
     fn click_stage(&mut self, at: Position) {
+        match stage::control_at(self, at) {
+            Some(Control::Tab(figure)) => self.show_figure(figure),
+            Some(Control::Row(id)) => self.select_row(id),
+            Some(Control::Time(time)) => self.seek_since_formed(time),
+            None => self.click_cast(at),
+        }
+    }
+
+    fn drag(&mut self, at: Position) {
+        if let Some(Control::Time(time)) = stage::control_at(self, at) {
+            self.seek_since_formed(time);
+        }
+    }
+
+    fn seek_since_formed(&mut self, time: Dur) {
+        self.seek(self.timeline().formed_at().unwrap_or_default() + time);
+    }
+
+    fn click_cast(&mut self, at: Position) {
         let host = stage::host_at(self, at);
         if !self.pick_packet_at(at)
             && let Some(host) = host

@@ -1,7 +1,6 @@
 //! The scenario's narration, and the time that the user has had to read it.
 
 use super::Model;
-use crate::learn::player::narration;
 use crate::scenario::lesson::text::reading_time;
 use engine::base::Dur;
 
@@ -29,11 +28,7 @@ impl Model {
     }
 
     fn current_narration(&self) -> Option<String> {
-        if self.coach.is_replaying() {
-            return None;
-        }
-        let (at, text) = narration::current(&self.timeline, &self.accounts)?;
-        Some(self.marked(at, self.translated(text).to_string()))
+        self.run_moment().narration(&self.outline()).map(String::from)
     }
 
     /// Returns the reading time that is left for the narration.

@@ -4,20 +4,32 @@ use ratatui::layout::Rect;
 
 use super::StageCanvas;
 use super::invitation::invitation;
-use crate::learn::player::stage::{Guide, Scene, Span};
+use crate::learn::player::stage::{Guide, Scene, Span, StageFrame};
 use crate::learn::tui::lesson::wrap::wrap;
 use crate::learn::tui::model::Model;
 use crate::learn::tui::theme::{Ink, prose};
 use crate::learn::tui::view::advice;
 
-/// The rows of the guide. Lessons have their own texts instead.
-pub(super) const GUIDE_ROWS: u16 = 3;
+/// The rows of two sentences, of which one may wrap. Lessons have their own texts instead.
+const GUIDE_ROWS: u16 = 3;
+/// On a lower screen, a caption gets its third row only while it needs it.
+const ROOMY_HEIGHT: u16 = 28;
 /// The columns for the bar to the left of the text.
 const MARGIN: u16 = 2;
 
+pub(super) fn usual_rows(height: u16) -> u16 {
+    if height < ROOMY_HEIGHT { GUIDE_ROWS - 1 } else { GUIDE_ROWS }
+}
+
 /// Returns the lines of the advice or, if there is none, of the caption. Advice may take up to
 /// `most` rows.
-pub(super) fn lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -> Vec<Span> {
+pub(super) fn lines(
+    m: &Model,
+    scene: &Scene<'_>,
+    stage: &StageFrame,
+    width: u16,
+    most: u16,
+) -> Vec<Span> {
     if m.muted {
         return Vec::new();
     }
@@ -25,7 +37,7 @@ pub(super) fn lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -> Vec<
     if m.has_advice() {
         return advice::lines(m, width, most.max(GUIDE_ROWS).into());
     }
-    sentences(m, scene).iter().flat_map(|sentence| wrapped(sentence, width)).collect()
+    sentences(m, scene, stage).iter().flat_map(|sentence| wrapped(sentence, width)).collect()
 }
 
 fn wrapped(sentence: &Span, width: usize) -> Vec<Span> {
@@ -40,7 +52,13 @@ pub(super) fn draw(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {
     }
 }
 
-fn sentences(m: &Model, scene: &Scene<'_>) -> Vec<Span> {
+fn sentences(m: &Model, scene: &Scene<'_>, stage: &StageFrame) -> Vec<Span> {
+    if let Some(question) = m.run_moment().question(&m.outline()) {
+        return question;
+    }
+    if let Some(list) = stage.list.as_ref().filter(|list| !list.caption.is_empty()) {
+        return list.caption.clone();
+    }
     let Guide { mut sentences, is_introduction } = scene.guide(m.narration(), m.eyes());
     // Only a sandbox introduces itself.
     if is_introduction && !m.is_sandbox() {

@@ -1,4 +1,4 @@
-//! Draws the row above the stage: the title, the score, the status and the clock.
+//! Draws the row above the stage: the title, the seed and the settings, the score, the status and the clock.
 
 use ratatui::layout::Rect;
 
@@ -9,6 +9,8 @@ use engine::base::tr;
 
 /// How real time is written. The header shows only other speeds.
 const USUAL_SPEED: &str = "1x";
+/// The seed and the settings leave this much of a title.
+const MIN_TITLE_COLUMNS: u16 = 12;
 
 pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect) {
     let right = status_and_clock(m, stage);
@@ -16,12 +18,14 @@ pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, 
     canvas.spans(area.right().saturating_sub(wide), area.y, &right);
 
     let room = area.width.saturating_sub(wide + 2);
-    let title = fitting_title(m, room);
+    let changes = fitting_changes(m, room.saturating_sub(MIN_TITLE_COLUMNS));
+    let title = fitting_title(m, room.saturating_sub(span_columns(&changes)));
     let mut end = canvas.text(area.x, area.y, &title, Ink::Strong);
+    end = canvas.spans(end, area.y, &changes);
     // The latest branch is named after an action that the timeline shows.
     if m.future + 1 < m.futures.len() && m.lesson.is_none() {
         let branch = format!(" · {}", m.future_name(m.future));
-        if columns(&title) + columns(&branch) <= room {
+        if end + columns(&branch) <= area.x + room {
             end = canvas.text(end, area.y, &branch, Ink::Paused);
         }
     }
@@ -32,6 +36,30 @@ pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, 
             canvas.spans(end, area.y, &spans);
         }
     }
+}
+
+/// Returns the seed and the changed settings. Those that do not fit are counted.
+fn fitting_changes(m: &Model, room: u16) -> Vec<Span> {
+    if m.lesson.is_some() {
+        return Vec::new();
+    }
+    let mut spans = m.outline().changes(m.seed, m.lang);
+    for span in &mut spans {
+        span.text.insert_str(0, "  ");
+    }
+    let all = spans.len();
+    for shown in (1..=all).rev() {
+        spans.truncate(shown);
+        if shown < all {
+            let count = all - shown;
+            spans
+                .push(Span::new(tr!(m.lang, "  +{count} set", "  另 {count} 项设置"), Ink::Accent));
+        }
+        if span_columns(&spans) <= room {
+            return spans;
+        }
+    }
+    Vec::new()
 }
 
 /// Returns the longest form of the title that fits, or else the beginning of the shortest.

@@ -19,7 +19,7 @@ pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
             "按 Enter 到第 {number} 课看看为什么。"
         ));
     }
-    if !scene.situation().is_calm() {
+    if !scene.situation().is_calm() || !m.is_sandbox() {
         return None;
     }
     let kill = how_to_kill(m)?;
@@ -28,7 +28,7 @@ pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
         "{kill}, or press Enter for lesson {number}.",
         "{kill}，或按 Enter 学习第 {number} 课。"
     );
-    if !m.is_sandbox() || !m.timeline().actions().is_empty() {
+    if !m.timeline().actions().is_empty() {
         return Some(invitation);
     }
     Some(tr!(

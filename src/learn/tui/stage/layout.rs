@@ -4,7 +4,9 @@
 use ratatui::layout::Rect;
 
 use super::timeline::TimeRows;
-use super::{MarkedLine, cast::Cast, guide, lens, map, notes::StageNotes};
+use super::{
+    MarkedLine, cast::Cast, guide, lens, list, map, notes::StageNotes, run_bar, tabs::Tabs,
+};
 use crate::learn::player::stage::{FigureRoom, Scene, Span, StageFrame};
 use crate::learn::tui::model::Model;
 use crate::learn::tui::view::footer::note_lines;
@@ -24,6 +26,9 @@ const MIN_CAST_END: u16 = 11;
 const ROWS_BESIDE_ADVICE: u16 = 7;
 /// The title and the phases of a failover, which a reply leaves in place.
 const BRIEF_FAILOVER_ROWS: u16 = 3;
+/// The rows that a list keeps beside a reply, and those for which it covers the clients' cards.
+const LEAST_LIST_ROWS: u16 = 4;
+const USUAL_LIST_ROWS: u16 = 11;
 /// A failover needs a lane each for the master, the voters, the replicas and the clients.
 pub(super) const LEAST_LANES: u16 = 4;
 
@@ -32,8 +37,9 @@ pub(super) struct StageLayout {
     pub maps: Rect,
     /// `None` while a long reply covers the hosts.
     pub cast: Option<Cast>,
-    /// The timeline or the lens.
+    /// The timeline, the lens or the list.
     pub figure: Rect,
+    pub tabs: Option<Tabs>,
     /// The other figures and the transcript.
     pub notes: Rect,
     pub note_lines: Vec<MarkedLine>,
@@ -41,6 +47,8 @@ pub(super) struct StageLayout {
     pub overflow: u16,
     pub guide: Rect,
     pub guide_lines: Vec<Span>,
+    /// Empty in a lesson.
+    pub run_bar: Rect,
 }
 
 impl StageLayout {
@@ -57,14 +65,15 @@ impl StageLayout {
         let map_rows = map::rows(&stage.maps, bar_rows.min(MAX_BAR_ROWS));
         let maps = rows(HEADER_ROWS + gap, HEADER_ROWS + gap + map_rows);
         let top = maps.bottom() + gap.min(map_rows);
-        let footer = area.bottom().saturating_sub(footer_rows(m));
-        let guide_lines =
-            guide::lines(m, scene, width, footer.saturating_sub(top + ROWS_BESIDE_ADVICE));
-        let guide_rows = if m.muted { 0 } else { guide_lines.len() as u16 };
+        let prompt = area.bottom().saturating_sub(u16::from(m.prompt_line().is_some()));
+        let bar_top = prompt.saturating_sub(run_bar_rows(m));
+        let footer = bar_top.saturating_sub(note_lines(m).len() as u16);
+        let advice_rows = footer.saturating_sub(top + ROWS_BESIDE_ADVICE);
+        let guide_lines = guide::lines(m, scene, stage, width, advice_rows);
         // A short caption begins in the usual row, unless a note pushes it up.
-        let usual_guide =
-            area.bottom().saturating_sub(if m.muted { 0 } else { 1 + guide::GUIDE_ROWS });
-        let guide = rows(footer.saturating_sub(guide_rows).min(usual_guide), footer);
+        let usual_rows = if m.muted { 0 } else { guide::usual_rows(height) };
+        let guide_top = footer.saturating_sub(guide_lines.len() as u16);
+        let guide = rows(guide_top.min(bar_top.saturating_sub(usual_rows)), footer);
 
         // Only a long card, advice, or a lesson that points at too much takes rows from the nodes.
         let notes = StageNotes::new(m, stage, width);
@@ -76,17 +85,21 @@ impl StageLayout {
         // If the timeline needs their rows, its lanes stand in for the clients' cards.
         let plain_rows = plain_figure_rows(stage, width);
         let has_failover = stage.timeline.as_ref().is_some_and(|it| !it.phases.is_empty());
-        let least_rows =
-            if has_failover { pointed_rows.max(BRIEF_FAILOVER_ROWS) } else { pointed_rows };
+        let least_rows = match &stage.list {
+            Some(_) => LEAST_LIST_ROWS,
+            None if has_failover => pointed_rows.max(BRIEF_FAILOVER_ROWS),
+            None => pointed_rows,
+        };
         // A figure that nobody has asked for gives way to a failover.
         let is_unasked = notes.lit_rows() == 0 && stage.transcript.is_empty();
         let gives_way = has_failover
             && is_unasked
             && cast.needed_until + plain_rows + notes.wanted_rows() > guide.y;
         let note_rows = if gives_way { 0 } else { notes.wanted_rows() };
-        let is_about_time = pointed_rows > 0 || stage.timeline.is_some() && is_unasked;
+        let is_subject =
+            pointed_rows > 0 || stage.list.is_some() || stage.timeline.is_some() && is_unasked;
         let wanted = if is_unasked { note_rows } else { notes.lit_rows() }
-            + if is_about_time { plain_rows } else { least_rows };
+            + if is_subject { plain_rows } else { least_rows };
         if cast.area.bottom() + wanted > guide.y {
             cast.cover_from(guide.y.saturating_sub(wanted + 1));
         }
@@ -106,11 +119,15 @@ impl StageLayout {
             maps,
             cast: (!is_covered).then_some(cast),
             figure,
+            // In a lesson, only somebody who has left the usual figure needs them.
+            tabs: (figure_rows > 0 && (m.lesson.is_none() || stage.list.is_some()))
+                .then(|| Tabs::new(m, figure)),
             notes: rest,
             note_lines: notes.lines(usize::from(rest.height)),
             overflow: notes.wanted_rows().saturating_sub(rest.height),
             guide,
             guide_lines,
+            run_bar: rows(bar_top, prompt.min(bar_top + run_bar::ROWS)),
         }
     }
 }
@@ -128,6 +145,9 @@ pub(super) fn usual_figure_room(m: &Model, screen: Rect) -> FigureRoom {
 
 /// Returns the rows of the main figure with all its lanes, but without the extras.
 fn plain_figure_rows(stage: &StageFrame, width: u16) -> u16 {
+    if stage.list.is_some() {
+        return USUAL_LIST_ROWS;
+    }
     match (&stage.timeline, &stage.lens) {
         (Some(it), _) => {
             TimeRows::within(it, width, u16::MAX).besides_lanes() + it.lanes.len() as u16
@@ -140,6 +160,10 @@ fn plain_figure_rows(stage: &StageFrame, width: u16) -> u16 {
 /// Fits the main figure into a room, and returns its rows. One that is mere context is left out
 /// unless its main parts fit.
 fn figure_rows(m: &Model, scene: &Scene<'_>, stage: &mut StageFrame, room: Rect) -> u16 {
+    if let Some(list) = &stage.list {
+        // A free row separates it from the caption.
+        return list::rows(list).min(room.height - u16::from(room.height > USUAL_LIST_ROWS));
+    }
     if let Some(lens) = &stage.lens {
         return if room.height >= lens::LEAST_ROWS { lens::rows(lens).min(room.height) } else { 0 };
     }
@@ -165,7 +189,12 @@ pub(crate) fn cast_end(m: &Model) -> u16 {
     (height / 2).saturating_sub(1).max(MIN_CAST_END)
 }
 
-/// Returns the rows for the prompt and the note.
-fn footer_rows(m: &Model) -> u16 {
-    u16::from(m.prompt_line().is_some()) + note_lines(m).len() as u16
+/// Returns the rows of the run bar, with a free row below it on a large screen. A lesson has none,
+/// because it would give away what is to come.
+pub(crate) fn run_bar_rows(m: &Model) -> u16 {
+    let (_, height) = m.size;
+    match m.lesson {
+        Some(_) => 0,
+        None => run_bar::ROWS + u16::from(height >= SPACIOUS_HEIGHT),
+    }
 }

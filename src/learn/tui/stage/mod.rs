@@ -20,6 +20,7 @@ mod notes;
 mod route;
 mod run_bar;
 mod table;
+mod tabs;
 mod timeline;
 mod transcript;
 mod wall;
@@ -29,12 +30,14 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 pub(crate) use check::{Arrangement, clutter, missing};
-pub(super) use layout::cast_end;
+pub(super) use layout::{cast_end, run_bar_rows};
 
 use self::canvas::{MarkedLine, StageCanvas, columns, fitting, span_columns};
-use self::{layout::StageLayout, wires::Wires};
+use self::{layout::StageLayout, run_bar::Track, wires::Wires};
 use super::model::Model;
 use crate::learn::player::stage::{PacketChoice, StageFrame};
+use crate::scenario::lesson::main_figure::MainFigure;
+use engine::base::Dur;
 
 /// The rows of the header, the slot map and one row of hosts.
 pub(super) const MIN_ROWS: u16 = 5;
@@ -62,8 +65,19 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     if let Some(lens) = &stage.lens {
         lens::draw(lens, &mut canvas, layout.figure);
     }
+    if let Some(list) = &stage.list {
+        let tab_columns = layout.tabs.as_ref().map_or(0, |tabs| tabs.area.width);
+        list::draw(list, &mut canvas, layout.figure, tab_columns);
+    }
+    if let Some(tabs) = &layout.tabs {
+        tabs.draw(m, &mut canvas);
+    }
     canvas.lines(layout.notes, &layout.note_lines);
     guide::draw(&layout.guide_lines, &mut canvas, layout.guide);
+    if !layout.run_bar.is_empty() {
+        let bar = m.run_bar();
+        run_bar::draw(&bar, &Track::within(&bar, layout.run_bar), &mut canvas, layout.run_bar);
+    }
 }
 
 /// Returns how far the transcript must scroll to show the beginning of the latest command.
@@ -94,4 +108,27 @@ pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
 pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
     let (stage, layout) = lay_out(m, m.area());
     Wires::new(&stage, &layout.cast?).packet_at(&stage, at)
+}
+
+/// A part of the screen below the hosts that reacts to a click.
+pub(super) enum Control {
+    Tab(MainFigure),
+    /// The id of a row of the list.
+    Row(usize),
+    /// A time on the run bar, since the deployment was formed.
+    Time(Dur),
+}
+
+pub(super) fn control_at(m: &Model, at: Position) -> Option<Control> {
+    let (stage, layout) = lay_out(m, m.area());
+    if layout.run_bar.contains(at) {
+        let bar = m.run_bar();
+        let time =
+            run_bar::time_at(&bar, &Track::within(&bar, layout.run_bar), layout.run_bar, at)?;
+        return Some(Control::Time(Dur(time as u64)));
+    }
+    if let Some(figure) = layout.tabs.and_then(|tabs| tabs.figure_at(at)) {
+        return Some(Control::Tab(figure));
+    }
+    list::row_at(&stage.list?, layout.figure, at).map(Control::Row)
 }

@@ -1,17 +1,18 @@
-//! Draws the bottom of the screen: a note, and the prompt with its row of keys.
+//! Draws the bottom of the screen: the prompt with its row of keys, and above the run bar a note.
 
 use ratatui::text::Span;
 use ratatui::{Frame, layout::Rect};
 
 use super::{clear, prompt, put};
 use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::{model::Model, theme::Ink};
+use crate::learn::tui::{model::Model, stage, theme::Ink};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, mut area: Rect) {
     if let Some(line) = m.prompt_line() {
         area.height -= 1;
         prompt::draw(m, frame, Rect { y: area.bottom(), height: 1, ..area }, line);
     }
+    area.height = area.height.saturating_sub(stage::run_bar_rows(m));
     note(m, frame, area);
 }
 
