@@ -7,12 +7,19 @@ use crate::learn::tui::theme::Theme;
 use crate::learn::tui::{self, Model, SMALLEST, text};
 use crate::scenario::Scenario;
 use engine::base::{Error, SimTime, error};
+use engine::trace::Level;
+use engine::world::time_travel::Timeline;
+
+/// A picture or a recording hardly ever seeks back, so it needs few checkpoints.
+const CHECKPOINT_BYTES: u64 = 24 << 20;
 
 const MAX_WIDTH: u16 = 400;
 const MAX_HEIGHT: u16 = 200;
 
 pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
+    let mut timeline = Timeline::new(Arc::clone(&scenario.plan), seed, Level::Debug);
+    timeline.limit_checkpoints(CHECKPOINT_BYTES);
+    Model::of(timeline, scenario.script.end, theme, size)
 }
 
 /// Presses the keys of `--keys`. Text must end with a newline, because it is a command.

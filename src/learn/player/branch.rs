@@ -16,8 +16,6 @@ use engine::world::plan::{Action, Plan};
 use engine::world::probe::view::Role;
 use engine::world::{probe::lanes::Lanes, time_travel::Timeline};
 
-/// Writes are counted ahead of the present in steps of this length.
-const COUNT_AHEAD: Dur = Dur::secs(2);
 /// The least and the most time between two checks of whether a command has finished.
 const COMMAND_STEP: Dur = Dur::ms(1);
 const CHECK_PERIOD: Dur = Dur::ms(20);
@@ -99,7 +97,7 @@ impl Branch {
             lanes: Lanes::new(&ahead.world().plan),
             promotions: RunningPromotions::default(),
             roles: Vec::new(),
-            accounts: Accounts::new(&ahead),
+            accounts: Accounts::default(),
             timelines: BranchTimelines::new(ahead),
         }
     }
@@ -183,8 +181,7 @@ impl Branch {
         self.is_formed() && self.simulated_to() >= end
     }
 
-    /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends
-    /// that budget on counting client writes instead.
+    /// Simulates about `events` more events, up to `end`.
     pub fn work(&mut self, end: SimTime, events: u64) -> Result<(), Error> {
         if !self.is_formed() {
             return self.form(events);
@@ -193,9 +190,6 @@ impl Branch {
             self.timelines.run_ahead(end, events);
         } else {
             self.timelines.keep_ahead();
-            if !self.is_counted() {
-                self.accounts.go_on(&self.timelines.ahead, events);
-            }
         }
         failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
         Ok(())
@@ -217,11 +211,6 @@ impl Branch {
         if let Some(formed) = self.timelines.ahead.formed_at() {
             self.lanes.begin(&self.timelines.ahead, formed, &self.roles);
         }
-    }
-
-    /// Returns whether the write counts have caught up with the simulation.
-    pub fn is_counted(&self) -> bool {
-        self.accounts.are_ready(&self.timelines.ahead)
     }
 
     pub fn seek(&mut self, t: SimTime) -> &Timeline {
@@ -247,17 +236,8 @@ impl Branch {
             let Some(until) = Scene::new(self.moment(Lang::En)).foresight() else { break };
             self.timelines.look_ahead(until);
         }
-        if self.accounts.clients() > 0 {
-            self.count_to(t);
-        }
-    }
-
-    /// Counts the writes at least up to `t`.
-    pub fn count_to(&mut self, t: SimTime) {
-        if self.accounts.counted_to() < t {
-            let to = SimTime(t.0.next_multiple_of(COUNT_AHEAD.0));
-            self.accounts.go_to(&self.timelines.ahead, to, u64::MAX);
-        }
+        // The shown timeline may know less of the run.
+        self.accounts.known_totals(&self.timelines.ahead);
     }
 
     /// Works on the protection of the shards at that moment. Returns whether more is to do.
@@ -299,7 +279,7 @@ impl Branch {
     fn restart_accounts(&mut self) {
         self.lanes = Lanes::new(&self.timelines.ahead.world().plan);
         self.promotions = RunningPromotions::default();
-        self.accounts = Accounts::new(&self.timelines.ahead);
+        self.accounts = Accounts::default();
         self.begin_lanes();
     }
 

@@ -49,7 +49,6 @@ pub mod text;
 pub mod totals;
 pub mod transcript;
 pub mod words;
-mod write_history;
 
 /// The largest deployment, in nodes, for which the player runs copies between frames.
 pub const MAX_RERUN_NODES: usize = 30;

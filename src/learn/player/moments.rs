@@ -67,9 +67,10 @@ impl RunMoment<'_> {
             let turns = [milestones.suspected, milestones.failed, milestones.promoted];
             times.extend(turns.into_iter().flatten());
         }
-        let outages = self.outages().into_iter();
+        let totals = self.accounts.known_totals(self.timeline);
+        let outages = totals.outages.iter();
         times.extend(outages.filter(|span| span.is_over).map(|span| span.to));
-        times.extend(self.accounts.losses().map(|(at, _)| at));
+        times.extend(totals.losses.iter().map(|lost| lost.at));
         times
     }
 }

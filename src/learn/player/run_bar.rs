@@ -59,7 +59,7 @@ impl RunMoment<'_> {
         // A sandbox has no future: its user decides that.
         let shown_to = if outline.is_sandbox { now } else { length };
         let mut marks = self.step_marks();
-        marks.extend(self.loss_marks().filter(|mark| mark.at <= shown_to));
+        marks.extend(self.loss_marks().into_iter().filter(|mark| mark.at <= shown_to));
         for question in outline.questions(self.timeline) {
             let label = Phrase::new(tr!(self.lang, "question", "问题"), Ink::Voice);
             marks.push(BarMark { at: self.relative(question.asked), label });
@@ -78,23 +78,19 @@ impl RunMoment<'_> {
         bar
     }
 
-    pub(super) fn outages(self) -> Vec<engine::service::Span> {
-        let (_, account) = self.accounts.service(self.timeline);
-        account.outages.iter().map(|outage| outage.span).collect()
-    }
-
     fn relative(self, time: SimTime) -> i64 {
         time.since(self.timeline.formed_at().unwrap_or_default()).0 as i64
     }
 
     fn stretches(self, until: i64) -> Vec<BarStretch> {
         let mut stretches = Vec::new();
-        for outage in self.outages() {
+        let totals = self.accounts.known_totals(self.timeline);
+        for outage in &totals.outages {
             let from = self.relative(outage.from);
             stretches.push(BarStretch { from, to: self.relative(outage.to), ink: Ink::Warn });
         }
-        for (at, _) in self.accounts.losses() {
-            let at = self.relative(at);
+        for lost in &totals.losses {
+            let at = self.relative(lost.at);
             stretches.push(BarStretch { from: at, to: at, ink: Ink::Bad });
         }
         stretches.retain(|stretch| stretch.from <= until);
@@ -126,12 +122,12 @@ impl RunMoment<'_> {
         marks
     }
 
-    fn loss_marks(self) -> impl Iterator<Item = BarMark> {
+    fn loss_marks(self) -> Vec<BarMark> {
         let forms = [tr!(self.lang, "writes lost", "写入丢失"), tr!(self.lang, "lost", "丢失")];
-        self.accounts.losses().map(move |(at, _)| BarMark {
-            at: self.relative(at),
-            label: Phrase::of(forms.clone(), Ink::Bad),
-        })
+        let label = Phrase::of(forms, Ink::Bad);
+        let totals = self.accounts.known_totals(self.timeline);
+        let times = totals.losses.iter().map(|lost| self.relative(lost.at));
+        times.map(|at| BarMark { at, label: label.clone() }).collect()
     }
 }
 

@@ -88,7 +88,7 @@ impl Session {
         let formed = branch.is_formed();
         let known = branch.relative(branch.simulated_to());
         let done = branch.is_simulated_to(end);
-        let is_ready = |branch: &Branch| branch.is_simulated_to(end) && branch.is_counted();
+        let is_ready = |branch: &Branch| branch.is_simulated_to(end);
         if is_ready(branch)
             && let Some(other) = self.branches.all_mut().iter_mut().find(|branch| !is_ready(branch))
         {

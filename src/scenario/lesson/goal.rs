@@ -112,20 +112,29 @@ impl Goal {
 
     fn check(&self, world: &World, book: &Book, printed: &[String]) -> GoalResult {
         let at = world.now().since(world.formed_at.unwrap_or_default());
-        let number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
+        let mut number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
         let ok = self.expect.iter().all(|expect| holds(world, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.was_sent(world))
             && self.asks.as_ref().is_none_or(|asks| asks.holds(world))
             && self.prints.as_ref().is_none_or(was_printed);
-        let (text, seen) = match (&self.text, self.expect.first()) {
+        let fails = |expect: &&Expect| !holds(world, book, at, expect, Lang::En).ok;
+        let failed = Vec::from_iter(self.expect.iter().filter(fails));
+        // A number that is as it should be does not say why the goal is missed.
+        let is_misleading = |(measure, n): &mut (Measure, u64)| {
+            let is_measured = |expect: &&Expect| Measure::of(expect).contains(measure);
+            let is_right = self.is.map_or(self.number.is_none(), |is| is.holds(*n));
+            is_right && !failed.is_empty() && !failed.iter().any(is_measured)
+        };
+        let own_text = self.text.as_ref().filter(|_| number.take_if(is_misleading).is_none());
+        let (text, seen) = match (own_text, failed.first().copied().or(self.expect.first())) {
             (None, Some(expect)) => {
                 let en = holds(world, book, at, expect, Lang::En);
                 let zh = holds(world, book, at, expect, Lang::Zh);
                 (Text { en: en.text, zh: zh.text }, Text { en: en.seen, zh: zh.seen })
             }
-            (own, _) => (own.clone().unwrap_or_default(), Text::default()),
+            (own, _) => (own.cloned().unwrap_or_default(), Text::default()),
         };
         GoalResult { ok, at, text, seen, number, ..GoalResult::default() }
     }

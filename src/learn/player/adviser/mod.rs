@@ -15,7 +15,6 @@ use crate::scenario::console::{checks, steps};
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
-use super::accounts::counting_world;
 use crate::analysis::advice::diagnosis::{Diagnosis, Stall};
 use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::{Advice, Case, advise};
@@ -23,6 +22,7 @@ use engine::base::{Dur, Localized, SimTime, localized};
 use engine::check::Book;
 use engine::rerun::Workers;
 use engine::service::Account;
+use engine::trace::Level;
 use engine::world::plan::{Action, Plan};
 use engine::world::{World, time_travel::Timeline};
 
@@ -120,9 +120,10 @@ impl AdviceQuestion {
         })
     }
 
-    /// Repeats the run, because writes can only be counted from its beginning.
+    /// Repeats the run with a short trace, because each rehearsal copies it.
     fn replay(&self) -> Case {
-        let mut world = counting_world(&self.plan, self.seed);
+        let level = if self.plan.has_sentinels() { Level::Notice } else { Level::Headline };
+        let mut world = World::new(Arc::clone(&self.plan), self.seed, level);
         let mut book = Book::default();
         while world.step_until(self.at) {
             book.watch(&world);

@@ -160,11 +160,12 @@ impl Coach {
             return None;
         }
         let now = world.now();
+        let totals = run.accounts.totals(run.timeline);
         let state = WatchedState {
             period: now.0 / WATCH_PERIOD.0,
             last_action: run.timeline.actions().last().map(|(at, _)| *at),
-            lost_writes: run.accounts.at(now).map_or(0, |ledger| ledger.lost),
-            takeovers: run.accounts.takeovers(now).len(),
+            lost_writes: totals.lost(),
+            takeovers: totals.takeovers.len(),
         };
         if self.watched.as_ref() == Some(&state) {
             return None;

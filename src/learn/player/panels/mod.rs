@@ -6,7 +6,6 @@
 mod health;
 mod inspector;
 pub(crate) mod votes;
-mod writes;
 
 use crate::analysis::explain::Failover;
 use crate::learn::player::{accounts::Accounts, ink::Ink};
@@ -28,7 +27,6 @@ pub(crate) type PanelLine = Vec<(String, Ink)>;
 pub(crate) fn content(panel: Panel) -> Option<fn(&PanelContext<'_>) -> Vec<PanelLine>> {
     match panel {
         Panel::Inspector => Some(inspector::lines),
-        Panel::Writes => Some(writes::lines),
         Panel::Votes => Some(votes::lines),
         Panel::Health => Some(health::lines),
         Panel::Events
@@ -38,6 +36,7 @@ pub(crate) fn content(panel: Panel) -> Option<fn(&PanelContext<'_>) -> Vec<Panel
         | Panel::Sentinels
         | Panel::Packets
         | Panel::Futures
+        | Panel::Writes
         | Panel::Console => None,
     }
 }

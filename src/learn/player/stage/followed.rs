@@ -1,7 +1,7 @@
 //! The keys that the learner or the lesson has named, and the way of the latest write.
 
 use super::commands::COMMAND_SHOWN;
-use super::labels::{KEY_SIGN, key_label, short_key_label, shortened};
+use super::labels::{KEY_SIGN, key_label, short_key_labels, shortened};
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
@@ -117,7 +117,8 @@ impl Scene<'_> {
             forms.push(Vec::from_iter(without_values).join(" "));
             forms.extend([key_label(first, value) + &more, key_label(first, None) + &more]);
         }
-        forms.extend([short_key_label(first, value) + &more, KEY_SIGN.into()]);
+        forms.extend(short_key_labels(first, value).into_iter().map(|label| label + &more));
+        forms.push(KEY_SIGN.into());
         Some(Phrase::of(forms, Ink::Strong))
     }
 

@@ -6,9 +6,9 @@ use engine::resp::quote;
 
 /// The sign of a key on the stage.
 pub(super) const KEY_SIGN: char = '■';
-/// The most characters of a key that are shown, normally and where space is short.
+/// The most and the fewest characters of a long key that are shown.
 const LONG_KEY: usize = 24;
-const SHORT_KEY: usize = 8;
+const SHORT_KEY: usize = 2;
 /// A value with more bytes is left out.
 const LONG_VALUE: usize = 8;
 
@@ -25,12 +25,20 @@ pub(super) fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
     }
 }
 
-/// Returns a short value without its key, because copies differ in that. Otherwise cuts the key.
-pub(super) fn short_key_label(key: &[u8], value: Option<&Bytes>) -> String {
-    match value.filter(|value| value.len() <= LONG_VALUE) {
-        Some(value) => format!("{KEY_SIGN} …={}", word(value, LONG_KEY)),
-        None => format!("{KEY_SIGN} {}", word(key, SHORT_KEY)),
+/// Returns ever shorter forms of [`key_label`]. Each keeps the end of the key, in which keys differ
+/// most, and a short value, in which copies differ.
+pub(super) fn short_key_labels(key: &[u8], value: Option<&Bytes>) -> Vec<String> {
+    let key = Vec::from_iter(word(key, usize::MAX).chars());
+    let value = value.filter(|value| value.len() <= LONG_VALUE);
+    let value = value.map_or(String::new(), |value| format!("={}", word(value, LONG_KEY)));
+    let mut forms = Vec::new();
+    if key.len() <= LONG_KEY {
+        forms.push(format!("{}{value}", String::from_iter(&key)));
     }
+    for length in (SHORT_KEY..key.len().saturating_sub(1).min(LONG_KEY)).rev() {
+        forms.push(format!("…{}{value}", String::from_iter(&key[key.len() - length..])));
+    }
+    forms
 }
 
 /// Returns a key or a value as one word of at most `most` characters.

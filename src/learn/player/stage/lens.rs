@@ -53,15 +53,22 @@ impl Scene<'_> {
     }
 
     fn describe_move(&self, &MovingSlot { slot, from, to }: &MovingSlot) -> Phrase {
-        let moved = self.keys_in_slot(to, slot);
-        let all = moved + self.keys_in_slot(from, slot);
+        let left = self.keys_in_slot(from, slot);
+        let is_taken = self.shard_for(slot).is_some_and(|shard| self.shards()[shard].master == to);
         let [from, to] = [from, to].map(|node| self.name(node));
+        if is_taken {
+            let short = tr!(self.lang, "belongs to {to}", "已属于 {to}");
+            let long = tr!(
+                self.lang,
+                "{short}, but is still marked as migrating on {from}",
+                "{short}，但 {from} 上仍标记为迁出中"
+            );
+            return Phrase::of([long, short], Ink::Warn);
+        }
+        // The keys on the target say nothing about the progress, because new keys are written there.
         let short = tr!(self.lang, "is moving from {from} to {to}", "正从 {from} 迁往 {to}");
-        let long = tr!(
-            self.lang,
-            "{short} · keys moved: {moved} of {all}",
-            "{short} · {all} 个键已迁走 {moved} 个"
-        );
+        let long =
+            tr!(self.lang, "{short} · keys left to move: {left}", "{short} · 还有 {left} 个键要迁");
         Phrase::of([long, short], Ink::Warn)
     }
 

@@ -142,7 +142,7 @@ impl Model {
         }
         let last = self.timeline.known_to();
         self.length = self.length.max(last.since(formed) + TIME_AFTER_ACTION);
-        self.accounts = Accounts::new(&self.timeline);
+        self.accounts = Accounts::default();
         self.reset_derived();
     }
 

@@ -28,7 +28,7 @@ impl Model {
 
     /// Starts a new branch at the current time, leaving the existing one unchanged.
     pub(super) fn fork(&mut self, name: String) {
-        let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
+        let accounts = std::mem::replace(&mut self.accounts, Accounts::default());
         let parent = self.future;
         let former = &mut self.futures[parent];
         former.timeline = Some(self.timeline.clone());

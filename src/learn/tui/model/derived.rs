@@ -4,11 +4,7 @@
 use super::Model;
 use crate::analysis::explain::RunningPromotions;
 use crate::learn::player;
-use engine::base::Dur;
 use engine::world::probe::{lanes::Lanes, view::Role};
-
-/// How far the count of lost writes may lag behind during playback.
-const MAX_COUNT_LAG: Dur = Dur::ms(200);
 
 /// Records which of the derived data is up to date.
 #[derive(Default)]
@@ -50,11 +46,10 @@ impl Model {
         if self.is_forming() {
             return false;
         }
-        let is_counting = self.wants_accounts();
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
         let lacks_caption =
             self.wants_snapshot() || self.wants_protection() || self.wants_foresight();
-        is_counting || lacks_caption || has_reruns
+        lacks_caption || has_reruns
     }
 
     fn wants_snapshot(&self) -> bool {
@@ -66,17 +61,9 @@ impl Model {
         self.lesson.is_none() && self.accounts.is_protection_due(&self.timeline)
     }
 
-    fn wants_accounts(&self) -> bool {
-        // While the run plays, the stage does not need new counts for every frame.
-        let is_due = !self.playing || self.accounts.counted_to() + MAX_COUNT_LAG < self.now();
-        is_due && !self.accounts.are_ready(&self.timeline)
-    }
-
     pub(super) fn work_in_background(&mut self, events: u64) {
         if self.wants_foresight() {
             self.look_ahead(events);
-        } else if self.wants_accounts() {
-            self.accounts.go_on(&self.timeline, events);
         } else if self.wants_snapshot() {
             self.accounts.prepare_snapshot(&self.timeline);
         } else if self.wants_protection() {

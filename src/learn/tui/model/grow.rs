@@ -21,11 +21,11 @@ impl Model {
         self.source = Some(scenario.source);
 
         self.timeline = self.timeline.with_plan(Arc::clone(&plan));
-        self.accounts = Accounts::new(&self.timeline);
+        self.accounts = Accounts::default();
         for future in &mut self.futures {
             if let Some(timeline) = &mut future.timeline {
                 *timeline = timeline.with_plan(Arc::clone(&plan));
-                future.accounts = Some(Accounts::new(timeline));
+                future.accounts = Some(Accounts::default());
             }
         }
         // The hosts after the nodes have new numbers.

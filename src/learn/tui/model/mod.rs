@@ -155,7 +155,7 @@ impl Model {
             lesson: None,
             size,
             card_rows: 0,
-            accounts: Accounts::new(&timeline),
+            accounts: Accounts::default(),
             lanes: Lanes::new(&timeline.world().plan),
             timeline,
             node: 0,

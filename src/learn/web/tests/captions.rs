@@ -8,7 +8,7 @@ use crate::learn::web::{Session, recording};
 use crate::scenario::library;
 use crate::support::sweep;
 use engine::base::{Dur, Id, Rng, SimTime};
-use engine::check::{Ledger, recovery::time_limit};
+use engine::check::recovery::time_limit;
 use engine::redis::bus::time::Mstime;
 use engine::redis::sentinel::state::FailoverState;
 use engine::rerun::readiness::ways_to_break_ties;
@@ -100,14 +100,12 @@ impl Truth {
     fn of(session: &Session, frame: &Value) -> Truth {
         let moment = session.branch().moment(session.lang);
         let world = moment.timeline.world().clone();
-        let lost = |ledger: Option<&Ledger>| ledger.map(|it| it.lost_by_cause.clone());
         let before = SimTime(world.now().0.saturating_sub(JUST_NOW));
-        let earlier = lost(moment.accounts.at(before)).unwrap_or_default();
         let mut losses = Vec::new();
-        for (cause, count) in lost(moment.accounts.at(world.now())).unwrap_or_default() {
-            if Some(&count) > earlier.get(&cause) {
+        for lost in &moment.accounts.totals(moment.timeline).losses {
+            if lost.at > before {
                 // What follows a comma may depend on the situation.
-                losses.extend(cause.explanation().en.split(',').next());
+                losses.extend(lost.cause.explanation().en.split(',').next());
             }
         }
         let has_risk =

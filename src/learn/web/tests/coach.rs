@@ -99,7 +99,8 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     assert_ne!(status(see(&mut session, SECOND + 100_000)), "healthy");
     let caption = see(&mut session, t)["guide"][0]["text"].to_string();
     let branch = session.branch();
-    let outage = branch.accounts().outage(branch.absolute(t as i64)).expect("an outage").readable();
+    let outage = branch.accounts().totals(branch.current_timeline()).longest_outage();
+    let outage = outage.expect("an outage").length().readable();
     let promise = format!("`down-after-milliseconds=1600ms`. Outage: {outage}, not 6.");
     assert!(caption.contains(&promise), "{caption}");
 

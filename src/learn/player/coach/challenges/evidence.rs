@@ -4,9 +4,10 @@
 //! service, or about a state that lasts until the user does something else.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use crate::learn::player::accounts::{Accounts, Takeover};
 use crate::learn::player::coach::WatchedRun;
+use crate::learn::player::totals::{Takeover, Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Id, Lang, SimTime};
 use engine::check::Cause as LossCause;
@@ -23,7 +24,7 @@ const TIMEOUTS_TO_GIVE_UP: u64 = 3;
 
 pub(in crate::learn::player::coach) struct Evidence<'a> {
     world: &'a World,
-    accounts: &'a Accounts,
+    totals: Arc<Totals>,
     service: Service,
     pub account: Account,
 }
@@ -31,7 +32,7 @@ pub(in crate::learn::player::coach) struct Evidence<'a> {
 impl<'a> Evidence<'a> {
     pub fn of(WatchedRun { timeline, accounts }: WatchedRun<'a>) -> Evidence<'a> {
         let (service, account) = accounts.service(timeline);
-        Evidence { world: timeline.world(), accounts, service, account }
+        Evidence { world: timeline.world(), totals: accounts.totals(timeline), service, account }
     }
 
     /// Returns whether there has been an outage, a lost write or a stuck client.
@@ -51,7 +52,7 @@ impl<'a> Evidence<'a> {
     }
 
     pub fn has_replaced_master_without_outage(&self) -> bool {
-        self.accounts.takeovers(self.now()).iter().any(|takeover| {
+        self.totals.takeovers.iter().any(|takeover| {
             let after = takeover.at + NOTICEABLE;
             let mut spans = self.account.outages.iter().map(|outage| outage.span);
             let is_calm = !spans.any(|it| it.from <= after && takeover.at <= it.to + NOTICEABLE);
@@ -136,13 +137,12 @@ impl<'a> Evidence<'a> {
     }
 
     fn latest_loss(&self) -> Option<(SimTime, LossCause)> {
-        self.accounts.at(self.now()).filter(|ledger| ledger.lost > 0)?;
-        self.accounts.latest_cause_of_loss(self.now())
+        self.totals.losses.last().map(|lost| (lost.at, lost.cause))
     }
 
     fn takeovers_from(&self, master: HostId) -> impl Iterator<Item = &Takeover> {
         let name = self.world.names.host_name(master);
-        self.accounts.takeovers(self.now()).iter().filter(move |takeover| takeover.from == name)
+        self.totals.takeovers.iter().filter(move |takeover| takeover.from == name)
     }
 
     fn is_isolated(&self, node: HostId, at: SimTime) -> bool {

@@ -171,7 +171,6 @@ mod tests {
         let mut coach = Coach::new(&source);
         let mut timeline = Timeline::new(scenario.plan.clone(), scenario.seed, Level::Notice);
         assert!(timeline.run_until_formed());
-        let mut accounts = Accounts::new(&timeline);
         for &(line, seconds) in [("", 1)].iter().chain(steps) {
             if !line.is_empty() {
                 let Ok(Request::Do(actions)) = console::parse(line, &scenario.plan, 0) else {
@@ -184,7 +183,7 @@ mod tests {
             }
             for _ in 0..seconds * 2 {
                 timeline.seek(timeline.now() + Dur::ms(500));
-                accounts.go_on(&timeline, u64::MAX);
+                let accounts = Accounts::default();
                 coach.watch(WatchedRun { timeline: &timeline, accounts: &accounts });
             }
         }

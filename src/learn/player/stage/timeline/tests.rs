@@ -209,8 +209,7 @@ fn judge(plan: &Arc<Plan>, seed: u64, coverage: &mut Coverage) {
     lanes.begin(&timeline, formed, &roles);
     timeline.seek(formed + END);
     update_lanes(&mut lanes, &mut RunningPromotions::default(), &timeline);
-    let mut accounts = Accounts::new(&timeline);
-    accounts.go_on(&timeline, u64::MAX);
+    let accounts = Accounts::default();
 
     let mut other_run = World::new(Arc::clone(plan), seed, Level::Debug);
     other_run.run_until(formed + END);
