@@ -6,11 +6,13 @@ use serde_json::Value;
 use super::{Session, buttons::node_buttons};
 use crate::learn::player::adviser::SheetEntry;
 use crate::learn::player::path::Card;
+use crate::learn::player::run_bar::RunBar;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{
-    Cue, FigureRoom, Guide, Pace, PacketChoice, Scene, Situation, Span, StageFrame, StageTable,
+    Cue, FigureRoom, Guide, ListFigure, Pace, PacketChoice, Scene, Situation, Span, StageFrame,
+    StageTable,
 };
-use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Dur, Lang, SimTime};
 
 /// A phone has room for the cards of this many shards and nodes, or for this many rows of a table.
@@ -21,7 +23,7 @@ const TABLE_ROWS: usize = 6;
 const EVENTS_PER_FRAME: u64 = 2000;
 
 /// How the reader looks at a moment.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 pub(super) struct ViewOptions {
     pub selected: Option<usize>,
     /// The node or the client whose beliefs the stage shows.
@@ -34,13 +36,17 @@ pub(super) struct ViewOptions {
     pub failover: Option<usize>,
     /// See [`Cue::stopped_for`].
     pub stopped_for: Dur,
+    pub figure: MainFigure,
+    /// See [`Cue::row`].
+    pub row: Option<usize>,
+    pub search: String,
     /// Whether to do without the reruns that mark protected masters.
     pub skips_protection: bool,
 }
 
 impl ViewOptions {
     /// Combines them with what the card of a lesson asks of the stage.
-    fn cue(self, card: Option<&Card>) -> Cue {
+    fn cue(&self, card: Option<&Card>) -> Cue {
         Cue {
             eyes: self.observer,
             is_lesson: card.is_some(),
@@ -49,6 +55,9 @@ impl ViewOptions {
             room: self.room,
             failover: self.failover,
             stopped_for: self.stopped_for,
+            figure: self.figure,
+            row: self.row,
+            search: self.search.clone(),
             ..card.map(|card| card.cue.clone()).unwrap_or_default()
         }
     }
@@ -64,6 +73,7 @@ pub(super) struct PageFrame {
     pub pace: Option<PagePace>,
     card: Option<Card>,
     guide: Vec<Span>,
+    is_question: bool,
     situation: &'static str,
     lesson: Option<&'static str>,
     has_trouble: bool,
@@ -80,7 +90,6 @@ pub(super) struct PageFrame {
 pub(super) struct PagePace {
     pub speed: Speed,
     pub until: i64,
-    next_phase: i64,
 }
 
 #[derive(Serialize)]
@@ -88,10 +97,11 @@ pub(super) struct PageStage {
     #[serde(flatten)]
     pub parts: StageFrame,
     table: Option<StageTable>,
+    pub bar: RunBar,
 }
 
 impl Session {
-    pub(super) fn frame(&mut self, t: SimTime, options: ViewOptions) -> PageFrame {
+    pub(super) fn frame(&mut self, t: SimTime, options: &ViewOptions) -> PageFrame {
         let lang = self.lang;
         self.branch_mut().prepare(t);
         self.follow_advice();
@@ -117,17 +127,20 @@ impl Session {
         self.coach.hide_unneeded_zones(&mut stage);
         self.connection.hide_cleared(branch.current_timeline(), &mut stage);
         let has_trouble = card.is_none() && scene.has_trouble();
+        let is_question = card.is_none() && branch.moment(lang).question(&self.outline).is_some();
         PageFrame {
             t: branch.relative(t),
-            stage: page_stage(stage, options.selected, lang),
+            stage: PageStage {
+                table: compact_table(&stage, options.selected, lang),
+                parts: stage,
+                bar: self.run_bar(&cue),
+            },
             points: cue.pointers.iter().map(Pointer::to_string).collect(),
-            pace: pace.map(|Pace { speed, until, next_phase }| PagePace {
-                speed,
-                until: branch.relative(until),
-                next_phase: branch.relative(next_phase),
-            }),
+            pace: pace
+                .map(|Pace { speed, until, .. }| PagePace { speed, until: branch.relative(until) }),
             card,
             guide,
+            is_question,
             situation,
             lesson: scene.lesson(),
             has_trouble,
@@ -139,6 +152,11 @@ impl Session {
         }
     }
 
+    /// Returns the list of a figure, for the moment that the branch has been prepared for.
+    pub(super) fn list(&self, figure: MainFigure) -> Option<ListFigure> {
+        Scene::new(self.branch().moment(self.lang)).list_figure(&Cue { figure, ..Cue::default() })
+    }
+
     /// Returns the scene, and the pace that it asks for.
     fn paced_scene(&self, chosen: Option<Speed>, cue: &Cue) -> (Scene<'_>, Option<Pace>) {
         let mut scene = Scene::new(self.branch().moment(self.lang));
@@ -148,7 +166,7 @@ impl Session {
     }
 
     /// Like [`Session::frame`], with all the time that it needs.
-    pub(super) fn finished_frame(&mut self, t: SimTime, options: ViewOptions) -> PageFrame {
+    pub(super) fn finished_frame(&mut self, t: SimTime, options: &ViewOptions) -> PageFrame {
         let frame = self.frame(t, options);
         if !frame.is_unfinished {
             return frame;
@@ -157,14 +175,19 @@ impl Session {
         self.frame(t, options)
     }
 
-    /// The scenario's narration is left out once the reader has changed the run.
+    /// In the exam, the bar has only the time.
+    fn run_bar(&self, cue: &Cue) -> RunBar {
+        let mut bar = self.branch().moment(self.lang).run_bar(&self.outline, self.end_time());
+        if cue.is_blind {
+            bar.marks.clear();
+            bar.stretches.clear();
+        }
+        bar
+    }
+
     fn guide(&self, scene: &Scene<'_>, eyes: Option<usize>) -> Vec<Span> {
-        let branch = self.branch();
-        let replay = self.coach.replay_caption(self.lang);
-        let is_as_written = branch.forked_at.is_none() && replay.is_none();
-        let narration = if is_as_written { branch.narration() } else { None };
-        let guide = scene.guide(narration.map(|text| self.plan.text_in(text, self.lang)), eyes);
-        match replay {
+        let guide = self.branch().moment(self.lang).caption(scene, &self.outline, eyes);
+        match self.coach.replay_caption(self.lang) {
             Some(replay) => {
                 [replay].into_iter().chain(guide.sentences).take(Guide::SENTENCES).collect()
             }
@@ -173,12 +196,11 @@ impl Session {
     }
 }
 
-/// Adds a table to a stage whose cards may not fit.
-fn page_stage(stage: StageFrame, selected: Option<usize>, lang: Lang) -> PageStage {
+/// Returns the table for a stage whose cards may not fit.
+fn compact_table(stage: &StageFrame, selected: Option<usize>, lang: Lang) -> Option<StageTable> {
     let nodes = stage.actors().count() - stage.clients.len();
     let is_large = stage.shards.len() > MAX_SHARDS_AS_CARDS || nodes > MAX_NODES_AS_CARDS;
-    let table = is_large.then(|| stage.table(TABLE_ROWS, selected, lang));
-    PageStage { parts: stage, table }
+    is_large.then(|| stage.table(TABLE_ROWS, selected, lang))
 }
 
 /// Names the situations in which the page offers something. The page expects an empty name for

@@ -4,9 +4,10 @@ use serde_json::{Value, json};
 
 use super::{Session, lesson};
 use crate::learn::player::branch::Branch;
-use crate::learn::player::path;
+use crate::learn::player::{ink::Ink, outline::Outline, path, stage::Span};
 use crate::scenario;
 use crate::scenario::console::steps;
+use crate::scenario::lesson::main_figure::MainFigure;
 use engine::base::Lang;
 use engine::trace::MODEL;
 
@@ -19,6 +20,8 @@ impl Session {
             "title": self.scenario.title_in(self.lang),
             "lang": self.lang.name(),
             "seed": self.seed,
+            "changes": self.changes(),
+            "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get(self.lang))),
             "model": MODEL,
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
@@ -41,6 +44,13 @@ impl Session {
             info["drawsIncident"] = true.into();
         }
         info
+    }
+
+    /// Returns the seed and the changed settings. A lesson has them only if they are unusual.
+    fn changes(&self) -> Vec<Span> {
+        let mut changes = Outline::of(&self.scenario).changes(self.seed, self.lang);
+        changes.retain(|span| self.path.is_none() || span.ink != Ink::Faint);
+        changes
     }
 }
 

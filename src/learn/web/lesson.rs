@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::{Session, misuse};
 use crate::learn::player::ink::Ink;
+use crate::learn::player::outline::Outline;
 use crate::learn::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun,
 };
@@ -152,6 +153,7 @@ impl Session {
         let is_new_run = clock.run != self.run || has_moved && has_strayed;
         if is_new_run {
             (self.plan, self.end) = path.plan();
+            self.outline = Outline::of_plan(&self.plan, self.seed);
             self.run = clock.run;
             self.branches = Branches::new(Branch::new(&self.plan, self.seed));
         }

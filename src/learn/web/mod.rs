@@ -36,6 +36,7 @@ use crate::learn::player::branch::Branch;
 use crate::learn::player::branches::Branches;
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::PromptConnection;
+use crate::learn::player::outline::Outline;
 use crate::learn::player::path::{self, LessonPath};
 use crate::scenario::{Scenario, Source};
 use engine::base::{Dur, Error, Lang, SimTime};
@@ -48,6 +49,7 @@ pub struct Session {
     seed: u64,
     /// The scenario's plan or, in a lesson, the plan of `run`.
     plan: Arc<Plan>,
+    outline: Outline,
     /// The learner's way through the lesson, once it has been started.
     path: Option<LessonPath>,
     /// Which of the lesson's runs the branches belong to.
@@ -85,6 +87,7 @@ impl Session {
         let branches = Branches::new(Branch::new(&plan, seed));
         Session {
             coach: Coach::new(&scenario.source),
+            outline: Outline::of(&scenario),
             own_run: None,
             scenario,
             lang,

@@ -46,8 +46,11 @@ pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
 /// # Errors
 /// Fails if the deployment does not form.
 pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<String>, Error> {
-    work_until(&mut session, "counted", EVENTS_PER_RECORDING_STEP)?;
+    work_until(&mut session, "done", EVENTS_PER_RECORDING_STEP)?;
+    let moments = recording::moments(&mut session).into_iter();
     let header = json!({
+        "moments": Vec::from_iter(moments.map(|at| session.branch().relative(at))),
+        "set": session.scenario.source.settings,
         "info": session.ask(&json!({"do": "info"}))?,
         "text": if can_run { source_text(&session) } else { None },
     });
@@ -122,7 +125,10 @@ fn first_frame_script(session: &mut Session) -> Result<String, Error> {
         let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
         info["model"] = Value::Null;
         let frame = session.ask(&json!({"do": "see", "t": 0}))?;
-        all.push(json!({"info": info, "frames": [frame], "text": source_text(session)}));
+        let set = &session.scenario.source.settings;
+        all.push(
+            json!({"info": info, "frames": [frame], "text": source_text(session), "set": set}),
+        );
     }
     Ok(format!("window.SLOTSCOPE_FIRST ??= {};\n", Value::from(all)))
 }

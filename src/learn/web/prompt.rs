@@ -9,6 +9,7 @@ use crate::learn::player::adviser::{self, AdviceQuestion};
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::{PromptConnection, running_node};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::learn::player::slot_lookup::look_up;
 use crate::learn::player::transcript::transcript;
 use crate::scenario::console::{self, Request, checks, files, launch, steps};
 use engine::base::{Dur, Error, SimTime, error};
@@ -78,7 +79,10 @@ impl Session {
         match self.connection.parse(line, world, node)? {
             Request::Do(actions) => self.run_actions(t, actions),
             Request::GoTo(time) => Ok(json!({"go": console::parse_time(&time)?})),
-            Request::Slot(slot) => Ok(json!({"slot": console::parse_slot(&slot)?})),
+            Request::Slot(_) if self.is_blind() => {
+                Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"))
+            }
+            Request::Slot(slot) => Ok(json!({"print": look_up(world, &slot, lang)?.join("\n")})),
             Request::Name(name) => {
                 self.branch_mut().name = Some(name);
                 Ok(json!({"info": self.info()}))

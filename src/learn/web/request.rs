@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use super::frame::ViewOptions;
 use super::{Session, misuse};
-use crate::learn::player::branch::Branch;
 use crate::learn::player::{coach::Coach, speed::Speed};
 use crate::scenario::console::save::{Run, text_of};
 use crate::scenario::{self, console};
@@ -14,6 +13,10 @@ use engine::world::plan::Action;
 
 /// The number of events that a request for work simulates, unless it names one.
 const DEFAULT_EVENTS: u64 = 10_000;
+/// The run is simulated in steps of this length until its next moment is known.
+const SEARCH_STEP: Dur = Dur::secs(5);
+/// In the exam, even the times of the moments would give something away, so all steps are equal.
+const BLIND_STEP: Dur = Dur::secs(1);
 
 impl Session {
     pub(super) fn handle(&mut self, request: &Value) -> Result<Value, Error> {
@@ -24,7 +27,9 @@ impl Session {
         match request["do"].as_str().unwrap_or_default() {
             "info" => Ok(self.info()),
             "work" => self.work(request["events"].as_u64().unwrap_or(DEFAULT_EVENTS)),
-            "see" => Ok(self.see(request["since"].as_i64(), t, options)),
+            "see" => Ok(self.see(request["since"].as_i64(), t, &options)),
+            "moment" if request["isBack"] == true => Ok(self.previous_moment(t).into()),
+            "moment" => Ok(self.next_moment(t).into()),
             "line" => self.enter_line(t, line, selected),
             "complete" => {
                 let all = console::completions(line, &self.plan);
@@ -58,18 +63,49 @@ impl Session {
             packet: serde_json::from_value(request["packet"].clone()).ok(),
             room: serde_json::from_value(request["room"].clone()).unwrap_or_default(),
             failover: request["failover"].as_u64().map(|index| index as usize),
+            figure: serde_json::from_value(request["figure"].clone()).unwrap_or_default(),
+            row: request["row"].as_u64().map(|id| id as usize),
+            search: request["search"].as_str().unwrap_or_default().into(),
             skips_protection: false,
         })
     }
 
-    /// Returns the frame at `t`. If the page plays from `since`, a command may stop it earlier.
-    fn see(&mut self, since: Option<i64>, t: SimTime, options: ViewOptions) -> Value {
-        let branch = self.branch_mut();
-        let reached = match since {
-            Some(since) => branch.play(branch.absolute(since), t),
-            None => t,
-        };
+    /// Returns the frame at `t`. If the page plays from `since`, a command or a question may stop
+    /// it earlier.
+    fn see(&mut self, since: Option<i64>, t: SimTime, options: &ViewOptions) -> Value {
+        let mut reached = t;
+        if let Some(since) = since {
+            let branch = self.branches.current_mut();
+            let since = branch.absolute(since);
+            let pause = self.outline.next_pause(branch.current_timeline(), since);
+            let pause = pause.filter(|_| self.path.is_none());
+            reached = branch.play(since, pause.map_or(t, |pause| pause.min(t)));
+        }
         json!(self.frame(reached, options))
+    }
+
+    fn next_moment(&mut self, t: SimTime) -> i64 {
+        if self.is_blind() {
+            return self.branch().relative(t + BLIND_STEP);
+        }
+        let end = self.end_time();
+        let branch = self.branches.current_mut();
+        loop {
+            branch.prepare(t);
+            if let Some(next) = branch.moment(self.lang).next_moment(&self.outline, end) {
+                return branch.relative(next);
+            }
+            branch.prepare(end.min(branch.current_timeline().known_to() + SEARCH_STEP));
+        }
+    }
+
+    fn previous_moment(&mut self, t: SimTime) -> i64 {
+        if self.is_blind() {
+            return self.branch().relative(t) - BLIND_STEP.0 as i64;
+        }
+        let branch = self.branches.current_mut();
+        branch.prepare(t);
+        branch.relative(branch.moment(self.lang).previous_moment(&self.outline))
     }
 
     fn switch_branch(&mut self, index: usize) -> Value {
@@ -79,23 +115,15 @@ impl Session {
         self.info()
     }
 
-    /// Simulates about `events` events of the current branch or, once that is complete, of another
-    /// branch.
+    /// Simulates about `events` events of the current branch.
     fn work(&mut self, events: u64) -> Result<Value, Error> {
         let end = self.end_time();
         let branch = self.branch_mut();
-        branch.work(end, events)?;
-        let formed = branch.is_formed();
-        let known = branch.relative(branch.simulated_to());
+        // The turn after the last event lets the shown timeline know the whole run.
         let done = branch.is_simulated_to(end);
-        let is_ready = |branch: &Branch| branch.is_simulated_to(end);
-        if is_ready(branch)
-            && let Some(other) = self.branches.all_mut().iter_mut().find(|branch| !is_ready(branch))
-        {
-            other.work(end, events)?;
-        }
-        let counted = self.branches.all().iter().all(is_ready);
-        Ok(json!({"formed": formed, "known": known, "done": done, "counted": counted}))
+        branch.work(end, events)?;
+        let known = branch.relative(branch.simulated_to());
+        Ok(json!({"formed": branch.is_formed(), "known": known, "done": done}))
     }
 
     /// Serialises the current branch as a scenario file.

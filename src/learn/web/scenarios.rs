@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::learn::player::words;
 use crate::scenario::console::steps;
 use crate::scenario::lesson::course;
-use crate::scenario::vary::{Setting, varied_text};
+use crate::scenario::vary::Setting;
 use crate::scenario::{self, Scenario, Source};
 use engine::base::Error;
 use engine::base::{Lang, tr};
@@ -31,7 +31,7 @@ pub fn source(request: &Value) -> Result<Source, Error> {
     let set = request["set"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let set: Vec<Setting> = set.map(str::parse).collect::<Result<_, _>>()?;
     if !set.is_empty() {
-        source.text = varied_text(&source, &set, scenario::Directives::Known)?;
+        source = source.varied(&set, scenario::Directives::Known)?;
     }
     Ok(source)
 }

@@ -66,7 +66,9 @@ impl Tab {
         let source = source(request)?;
         match (&self.named, request["text"].as_str()) {
             (Some(named), Some(text)) if text.starts_with(named.text.trim_end()) => {
-                Ok(named.with_text(named.secrets.in_scenario(&source.text)))
+                let mut own = named.with_text(named.secrets.in_scenario(&source.text));
+                own.settings.extend(source.settings);
+                Ok(own)
             }
             _ => Ok(source),
         }

@@ -15,7 +15,7 @@ const home = isServed ? (await serve(program, state)).address : pageOnDisk;
 
 /** Waits until the whole run is computed. */
 async function settled(page) {
-  await page.waitForFunction(() => view.done && view.counted);
+  await page.waitForFunction(() => view.done);
   await drawn(page);
 }
 
@@ -41,6 +41,7 @@ async function goToSecond(page, second) {
 const text = (page, where) => page.locator(where).innerText();
 const card = (page, name) => page.locator(`.actor[aria-label^="${name}: "]`);
 const labelOf = (page, name) => card(page, name).getAttribute("aria-label");
+const tab = (page, name) => page.getByRole("tab", { name, exact: true });
 const buttonNamed = (page, name) => page.getByRole("button", { name, exact: true });
 
 /** Returns whether all of an element is in the window. */
@@ -141,13 +142,13 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   const lanes = await page.locator(".lane").allTextContents();
   assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*✓[^]*^n5.*●[^]*^app.*×/m);
 
-  // The timeline and both comparisons agree about the outage.
+  // The timeline and the comparison agree about the outage.
   await goToSecond(page, 60);
   const [, outage] = /outage of (.*)/.exec(await text(page, "#timeline h3"));
-  await page.waitForFunction(() => tried.by.size === 7);
+  await buttonNamed(page, "Compare").click();
   await settled(page);
-  assert.match(await text(page, "#branches"), new RegExp(`longest outage\\s+none\\s+${outage}`));
-  assert.equal(await text(page, "#tried [aria-pressed=true] time"), outage);
+  assert.ok((await text(page, "#comparison table")).includes(outage), outage);
+  await page.keyboard.press("Escape");
 
   // The address holds the kill.
   await page.waitForFunction(() => /kill\+n2.*t=60/.test(location.hash));
@@ -231,19 +232,88 @@ for (const [run, viewport] of [
   });
 }
 
-step("Enter skips to the next phase of a failover", async () => {
+/** Presses keys, and waits for the picture after each. */
+async function pressKeys(page, ...keys) {
+  for (const key of keys) {
+    await page.keyboard.press(key);
+    await drawn(page);
+  }
+}
+
+const now = (page) => page.evaluate(() => view.t);
+
+step("Enter goes from moment to moment, and < goes back", async () => {
   const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=1.1`);
-  const phases = await page.evaluate(() => {
-    const phases = [];
-    play(true);
-    for (let i = 0; i < 2; i++) {
-      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
-      draw();
-      phases.push(document.querySelector(".phase.current .name").textContent[0]);
-    }
-    return phases;
-  });
-  assert.deepEqual(phases, ["2", "3"]);
+  await pressKeys(page, "Enter");
+  assert.match(await page.locator(".phase.current .name").textContent(), /agreement/);
+  const suspected = await now(page);
+  await buttonNamed(page, "Next moment (Enter)").click();
+  await drawn(page);
+  assert.match(await page.locator(".phase.current .name").textContent(), /delay/);
+  await pressKeys(page, "<");
+  assert.equal(await now(page), suspected);
+  await page.close();
+});
+
+step("the run bar has the steps, the outage and the loss, and leads to them", async () => {
+  const page = await visit(`${home}#run=incidents/frozen-master&seed=2&t=1`);
+  assert.equal(await text(page, "#changes"), "seed 2");
+  assert.match(await text(page, "#ends"), /^\d+ s$/);
+  assert.ok(await page.locator("#track .warn").count());
+  await page.locator("#steps span", { hasText: "lost" }).click();
+  await drawn(page);
+  const [loss, playhead] = await Promise.all(
+    ["#track .bad", "#playhead"].map((part) => page.locator(part).last().boundingBox()),
+  );
+  assert.ok(Math.abs(playhead.x + playhead.width / 2 - loss.x) < 4);
+  const before = await now(page);
+  await page.locator("#scrub").press("ArrowLeft");
+  assert.equal(await now(page), before - 1e6);
+  await page.close();
+});
+
+const QUIZ = `title = "quiz"
+end = "9s"
+[cluster]
+[[step]]
+at = "100ms"
+say = "As written."
+[[step]]
+at = "1s"
+ask = { question = "Who votes?", choices = ["masters", "replicas"], answer = "Only masters." }
+`;
+
+step("playback pauses at a question, which another run does not get", async () => {
+  const scenario = `${scratch}/quiz.toml`;
+  writeFileSync(scenario, QUIZ);
+  const address = await pageOf(scenario);
+  const page = await visit(`${address}#t=0.5`);
+  assert.match(await text(page, "#guide"), /As written/);
+  await pressKeys(page, " ");
+  await page.waitForFunction(() => !view.playing);
+  await drawn(page);
+  assert.match(await text(page, "#guide"), /Who votes\?\n1. masters\n2. replicas/);
+  await pressKeys(page, "Enter");
+  assert.match(await text(page, "#guide"), /Only masters/);
+  for (const t of [0.5, 1]) {
+    await follow(page, `#set=cluster-node-timeout%3D2s&t=${t}`);
+    assert.doesNotMatch(await text(page, "#guide"), /As written|Who votes/);
+  }
+  assert.match(await text(page, "#changes"), /cluster-node-timeout=2s/);
+  await page.close();
+});
+
+step("letters go to the console, and are no shortcuts", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&t=1`);
+  await card(page, "n2").click();
+  await page.keyboard.type("ROLE");
+  await pressKeys(page, "Enter");
+  await page.locator("#transcript", { hasText: "n2> ROLE" }).waitFor();
+  // The console is empty again, so the shortcuts work.
+  await pressKeys(page, "]", "Control+x");
+  assert.match(await labelOf(page, "n5"), /down/);
+  await pressKeys(page, "Control+z");
+  assert.match(await labelOf(page, "n5"), /replica/);
   await page.close();
 });
 
@@ -337,14 +407,18 @@ step("a challenge is ticked off, and the faults are replayed with a change", asy
   // The page draws while the reruns proceed.
   await page.waitForFunction(() => document.querySelector("#menu progress").value > 0);
   await buttonNamed(page, "Replay with this change").click();
-  await page.waitForFunction(() => view.playing && view.t > 1.2e6);
-  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Outage/);
+  await settled(page);
   await goToSecond(page, 5);
-  assert.match(await labelOf(page, "n4"), /master/);
+  const compared = await text(page, "#comparison");
+  assert.match(compared, /cluster-node-timeout ?= ?1600/);
+  const other = await visit(await page.evaluate(() => remember()));
+  assert.equal(await text(other, "#comparison"), compared);
+  await other.close();
 
+  await pressKeys(page, "2");
+  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Outage/);
+  assert.match(await labelOf(page, "n4"), /master/);
   await buttonNamed(page, "Back to your own run").click();
-  await drawn(page);
-  assert.equal(await page.evaluate(() => view.t), 12e6);
   await goToSecond(page, 5);
   assert.match(await labelOf(page, "n4"), /replica/);
   await page.close();
@@ -390,26 +464,100 @@ step("a large cluster is a table, with a column for the zone that is cut off", a
 
 step("Sentinel and a single server do not get the words of a cluster", async () => {
   const page = await open(`${home}#run=sentinel/quorum-without-majority&t=20`);
-  await page.locator("#details summary").click();
-  await page.locator("#beliefs td.inked").first().waitFor();
   assert.match(await text(page, "#stage"), /ODOWN/);
+  await tab(page, "beliefs").click();
+  await page.locator("#listing td").first().waitFor();
   assert.doesNotMatch(await text(page, "main"), /\bP?FAIL\b|\bslots?\b/);
   await follow(page, `#run=lessons/${lessons[0]}&t=1`);
   assert.doesNotMatch(await text(page, "main"), /\bP?FAIL\b|\bslots?\b|1 nodes/);
   await page.close();
 });
 
-step("the details end at the present", async () => {
-  const page = await visit(`${home}#run=cluster/chapter-cluster&t=12`);
-  assert.equal(await page.locator("#events").isVisible(), false);
-  await page.locator("#details summary").click();
-  await page.locator("#events li").first().waitFor();
-  const times = async () => (await page.locator("#events time").allInnerTexts()).map(Number);
-  const early = await times();
-  assert.ok(Math.max(...early) <= 12, early.join());
-  assert.equal(await page.evaluate(() => drawn.to), 12e6);
-  await goToSecond(page, 50);
-  assert.ok((await times()).length > early.length);
+step("Tab changes only the figure, and then lets the focus go", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=12`);
+  const [places, map] = [await page.evaluate(cardPlaces), await text(page, "#slots")];
+  for (const figure of ["events", "beliefs", "packets", "node"]) {
+    await pressKeys(page, "Tab");
+    assert.equal(await text(page, "[role=tab][aria-selected=true]"), figure);
+    assert.ok(await isInSight(page, page.locator("#listing tbody tr[aria-selected=true]")), figure);
+    assert.equal(await page.locator("#timeline").isVisible(), false);
+    assert.deepEqual([await page.evaluate(cardPlaces), await text(page, "#slots")], [places, map]);
+  }
+  await pressKeys(page, "Tab");
+  assert.notEqual(await page.evaluate(() => document.activeElement.role), "tab");
+  const other = await visit(await page.evaluate(() => remember()));
+  assert.equal(await text(other, "#listing"), await text(page, "#listing"));
+  await page.close();
+  await other.close();
+});
+
+step("the events end at the present, can be searched, and lead to their times", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=3&view=events`);
+  assert.doesNotMatch(await text(page, "#listing"), /votes for/);
+  await goToSecond(page, 20);
+  await page.locator("#listing tr", { hasText: "votes for n4" }).first().click();
+  await drawn(page);
+  assert.equal(await now(page), 20e6);
+  assert.ok(await page.locator(".thread.first").count());
+  await pressKeys(page, "ArrowUp");
+  const selected = () => text(page, "#listing [aria-selected=true]");
+  const row = await selected();
+  await pressKeys(page, "Enter");
+  assert.ok(Math.abs((await now(page)) / 1e6 - parseFloat(row)) < 0.001, row);
+  assert.equal(await selected(), row);
+  await pressKeys(page, "/");
+  await page.keyboard.type("killed");
+  await drawn(page);
+  assert.equal(await page.locator("#listing tbody tr").count(), 1);
+  await page.close();
+});
+
+step("every branch stays reachable, and Undo is there after any action", async () => {
+  const kills = "do=1+kill+s1&do=2+kill+s2&do=3+kill+n3&do=4+kill+n1";
+  const page = await visit(`${home}#run=sentinel/sandbox&${kills}&t=20`);
+  const branches = page.locator("#branches li > :first-child");
+  assert.equal(await branches.count(), 5);
+  for (const index of [4, 1, 0, 3]) {
+    await branches.nth(index).click();
+    await settled(page);
+    assert.ok(await isInSight(page, page.locator("#branches [aria-pressed=true]")));
+    assert.equal(await page.locator(".actor.down").count(), index);
+    assert.equal(await buttonNamed(page, "Undo the last action").count(), Math.min(index, 1));
+  }
+
+  // A link reopens any two of them.
+  await buttonNamed(page, "Compare").last().click();
+  await settled(page);
+  assert.match(await text(page, "#comparison"), /kill n3[^]*kill n1/);
+  const other = await visit(await page.evaluate(() => remember()));
+  assert.equal(await text(other, "#comparison"), await text(page, "#comparison"));
+  await page.close();
+  await other.close();
+});
+
+step("a sweep plays two runs on one clock, and opens either", async () => {
+  const sweep = "sweep=cluster-node-timeout%3D2s&sweep=cluster-node-timeout%3D15s";
+  const words = ["failover", "--sweep", "cluster-node-timeout=2s,15s"];
+  const served = isServed && (await serve(program, state, words)).address;
+  const page = await visit(served || `${home}#run=cluster/failover&${sweep}`, { viewport: PHONE });
+  await goToSecond(page, 14);
+  const [short, long] = await page.locator("#comparison section").all();
+  assert.equal(await short.locator(".range.unserved").count(), 0);
+  assert.equal(await long.locator(".range.unserved").count(), 1);
+  assert.ok(await isInSight(page, page.locator("#comparison table")));
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
+  const compared = await text(page, "#comparison");
+
+  await pressKeys(page, "2");
+  await page.evaluate(() => remember());
+  await page.reload();
+  await page.waitForFunction(() => document.body.dataset.ready && view.formed);
+  await drawn(page);
+  assert.match(await text(page, "#changes"), /cluster-node-timeout=15s/);
+  assert.match(await labelOf(page, "n4"), /replica/);
+  await pressKeys(page, "|");
+  await settled(page);
+  assert.equal(await text(page, "#comparison"), compared);
   await page.close();
 });
 
@@ -441,21 +589,15 @@ step("on a projector, the stage is large and the time can be dragged", async () 
     assert.ok((await page.locator(part).boundingBox()).height > PROJECTOR.height * share, part);
   }
   const { x, y, width } = await page.locator("#scrub").boundingBox();
+  const length = await page.evaluate(() => view.frame.stage.bar.to);
+  // The bar of a sandbox would grow at its end, but not under the pointer.
   await page.mouse.move(x + width * 0.8, y + 8);
   await page.mouse.down();
+  await page.mouse.move(x + width, y + 8, { steps: 2 });
+  await drawn(page);
   await page.mouse.move(x + width * 0.5, y + 8, { steps: 4 });
   await page.mouse.up();
-  assert.ok(Math.abs((await page.evaluate(() => view.t / view.info.end)) - 0.5) < 0.01);
-  await page.close();
-});
-
-step("the chart of a large cluster has only the nodes that fail", async () => {
-  const page = await visit(`${home}#run=operations/large-cluster`);
-  await page.locator("#details summary").click();
-  await page.locator("#scrub").press("End");
-  await drawn(page);
-  const lanes = await page.evaluate(() => drawn.lanes.map((node) => node.name));
-  assert.ok(lanes.length > 0 && lanes.length < 5, lanes.join());
+  assert.ok(Math.abs((await now(page)) / length - 0.5) < 0.01);
   await page.close();
 });
 
@@ -538,8 +680,7 @@ step("a link repeats branches, the time and the selection", async () => {
 
 step("a command runs to its end, although the run is paused", async () => {
   const page = await open(`${home}#run=cluster/sandbox&t=1`);
-  await page.keyboard.press(":");
-  await page.keyboard.insertText("redis-cli --cluster check n1");
+  await page.keyboard.type("redis-cli --cluster check n1");
   await page.keyboard.press("Enter");
   await page.locator("#transcript", { hasText: "All 16384 slots covered" }).waitFor();
   await page.close();
@@ -586,11 +727,12 @@ step("the exam shows only what the learner has asked", async () => {
   await card(page, "n2").click();
   await drawn(page);
   for (const part of [
-    "#details",
+    "#tabs",
+    ".step",
+    "#track i",
     "#node",
     "#guide",
     "#branches",
-    "#tried",
     ".actor.down",
     ".phase",
   ]) {
@@ -653,7 +795,7 @@ step("a failover plays, and its speed is printed", async () => {
 
 step("a paused page does nothing, until the reader does", async () => {
   const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=20`);
-  await page.waitForFunction(() => tried.by.size === 7 && !wake.isDue && !rememberSoon.timer);
+  await page.waitForFunction(() => !wake.isDue && !rememberSoon.timer);
   const calls = await page.evaluate(async () => {
     let calls = 0;
     const { requestAnimationFrame: request } = window;
@@ -690,7 +832,7 @@ servedStep("each tab has its own run, and says when the program has ended", asyn
   await other.close();
   await goToSecond(page, 20);
   assert.match(await labelOf(page, "n4"), /master/);
-  await page.waitForFunction(() => tried.by.size === 7 && !wake.isDue);
+  await page.waitForFunction(() => !wake.isDue);
   child.kill("SIGINT");
   await page.locator("#note", { hasText: "The program behind this page has ended" }).waitFor();
   await page.close();
@@ -703,7 +845,7 @@ wasmStep("a run in a page of its own", async () => {
   assert.match(await labelOf(page, "n4"), /^n4: master/);
   // After a change, the engine recomputes the run from there.
   await page.evaluate(() => (seek(1_000_000), perform("kill n3")));
-  await page.waitForFunction(() => view.info.actions.length === 1 && view.done && view.counted);
+  await page.waitForFunction(() => view.info.actions.length === 1 && view.done);
   await page.keyboard.press("End");
   await drawn(page);
   assert.match(await labelOf(page, "n6"), /^n6: master/);
@@ -725,15 +867,21 @@ step("a recording plays the failover, and offers no actions", async () => {
   await page.addInitScript(() => delete window.WebAssembly);
   await page.goto(`file://${file}`);
   await page.getByText("This is a recording").waitFor();
-  assert.doesNotMatch(await text(page, "body"), /kill|lesson/i);
+  assert.doesNotMatch(await text(page, "body"), /and kill it|lesson/i);
   const controls = await page
-    .locator(":is(button, input):visible:enabled")
-    .evaluateAll((all) => all.map((control) => control.id));
-  assert.deepEqual(controls, ["share", "theme", "help", "back", "play", "on", "scrub"]);
+    .locator(":is(button:not(.step), input):visible:enabled")
+    .evaluateAll((all) => all.map((control) => control.id || control.name));
+  const tabs = ["failover", "events", "beliefs"];
+  assert.deepEqual(controls, ["share", "theme", "help", ...tabs, "back", "play", "on", "scrub"]);
+  assert.match(await text(page, "#steps"), /kill n1/);
+  await pressKeys(page, "Enter");
+  assert.ok((await now(page)) > 0);
   await goToSecond(page, 8);
   await page.locator("#play").click();
   await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor({ timeout: 120_000 });
   await page.getByText("n4 took over from n1").waitFor();
+  await tab(page, "events").click();
+  await page.locator("#listing", { hasText: "votes for n4" }).waitFor();
   await page.close();
 });
 

@@ -7,6 +7,7 @@ const ADVISE = "advise";
 /** Pauses, and rehearses remedies from the present moment. */
 async function advise() {
   if (!view.live && !(await startEngine())) return;
+  closeComparison();
   if (view.goal) reachGoal();
   play(false);
   note(say("rehearsing"));

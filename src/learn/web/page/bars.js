@@ -121,6 +121,11 @@ function drawMaps({ maps, titles, writes }) {
     const bars = maps.map((map, index) => slotMap(map, index, whole - margin));
     return [...bars, el("div", { className: "scale" }, ...labels)];
   });
+  drawWrites(box, maps, writes);
+}
+
+/** @param {Element} box @param {SlotMap[]} maps @param {LandedWrite[]} writes */
+function drawWrites(box, maps, writes) {
   for (const [index, layer] of box.querySelectorAll(".writes").entries()) {
     const own = writes.filter((write) => write.map === index);
     render(layer, own, () => own.map((write) => landedWrite(write, maps[index])));

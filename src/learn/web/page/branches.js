@@ -3,17 +3,20 @@
 
 /** @param {BranchInfo} branch @param {number} index */
 function branchRow({ name }, index) {
+  const { current, compared } = view.info;
   const choice = button(name || say("original"), () => switchBranch(index), "plain");
-  choice.ariaPressed = String(index === view.info.current);
-  return el("li", {}, choice);
+  choice.ariaPressed = String(compared?.branches?.includes(index) ?? index === current);
+  const row = el("li", {}, choice);
+  if (index !== current) row.append(button(say("compare"), () => compare(index), "plain compare"));
+  return row;
 }
 
 function drawBranches() {
   const box = $("branches");
-  const { branches, current, actions, teaches } = view.info;
+  const { branches, current, compared, actions, teaches } = view.info;
   box.hidden = teaches || (branches.length < 2 && !actions.length);
   if (box.hidden) return;
-  render(box, [branches, current, actions.length > 0], () => [
+  render(box, [branches, current, compared, actions.length > 0], () => [
     el("h2", {}, say("branches")),
     el("ol", {}, ...branches.map(branchRow)),
     el("div", { className: "acts" }, ...(actions.length ? [button(say("undo"), undo)] : [])),

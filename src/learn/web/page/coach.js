@@ -10,32 +10,24 @@ const REVIEW_BACK = "review back";
 const RERUN_EVENTS = 500;
 
 /**
- * Where the reader has left their own run, while a replay is on the page.
- * @type {Pick<typeof view, "text" | "set" | "t">}
+ * Carries out the engine's answer to a line for the coach.
+ * @param {LineResult} answer @param {string} line
  */
-let ownPlace = { text: undefined, set: [], t: 0 };
-
-/** Carries out the engine's answer to a line for the coach. @param {LineResult} answer */
-function followCoach({ menu, replay, own }) {
+function followCoach({ menu, compared, own }, line) {
   if (menu) {
     loadFrame();
     // The reruns need the time that playback would take.
     if (hasReruns()) play(false);
-  } else if (replay) {
-    if (!view.frame.coach.isReplaying) ownPlace = { text: view.text, set: view.set, t: view.t };
-    switchRun(replay.info, { text: replay.text, set: [], t: replay.t });
+  } else if (compared) {
+    const wasReplaying = view.frame.coach.isReplaying;
+    view.review = [wasReplaying && view.review ? view.review[0] : Math.floor(view.t), line];
+    Object.assign(view, { t: 0, sweep: [] });
+    showRun(compared);
     play(true);
-  } else if (own) switchRun(own, ownPlace);
+  } else if (own) showRun(own);
 }
 
-/** @param {Info} info @param {typeof ownPlace} place */
-function switchRun(info, { text, set, t }) {
-  Object.assign(view, { text, set });
-  begin(info);
-  seek(t);
-}
-
-const hasReruns = () => view.frame.coach.menu?.progress != null;
+const hasReruns = () => !view.comparison && view.frame.coach.menu?.progress != null;
 
 /** Works on the reruns for a number of milliseconds. @param {number} ms */
 function workOnReruns(ms) {
@@ -56,6 +48,7 @@ function useMenu(input) {
 function coachOffers() {
   const { score, offersReview, isReplaying } = view.frame.coach;
   const all = [];
+  if (view.info.place !== null) all.push(button(say("compareBoth"), () => compare()));
   if (isReplaying) all.push(button(say("ownRun"), () => perform(REVIEW_BACK)));
   if (offersReview) all.push(button(say("review"), () => perform(REVIEW)));
   if (score) all.push(button(say("challenges", ...score), () => perform(CHALLENGES)));

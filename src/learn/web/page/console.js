@@ -40,7 +40,7 @@ historyBox.ontoggle = redraw;
 inside($("console"), "form").onsubmit = (event) => {
   event.preventDefault();
   const text = consoleInput.value.trim();
-  if (!text) return view.info.teaches && press("enter");
+  if (!text) return;
   typed.at = typed.lines.push(text);
   consoleInput.value = "";
   perform(text);
@@ -71,6 +71,8 @@ consoleInput.onkeydown = (/** @type {KeyboardEvent} */ event) => {
     consoleInput.value = longer;
   } else if (event.key === "Escape") {
     consoleInput.blur();
+  } else if (/^Arrow(Up|Down)$/.test(event.key) && !line && view.frame.stage.list) {
+    upOrDown(event.key === "ArrowUp" ? -1 : 1);
   } else if (/^Arrow(Up|Down)$/.test(event.key) && (!line || line === typed.lines[typed.at])) {
     event.preventDefault();
     typed.at = clamp(typed.at + (event.key === "ArrowUp" ? -1 : 1), 0, typed.lines.length);

@@ -74,16 +74,6 @@ function reveal(box, element) {
   box.scrollTop += Math.min(below, inner.top - 6 - outer.top) / zoom;
 }
 
-/**
- * Returns a horizontal position in the window as pixels from the left edge of an element. The two
- * differ in a window that is large enough to enlarge the page.
- * @param {HTMLElement} element @param {number} x
- */
-function offsetIn(element, x) {
-  const { left, width } = element.getBoundingClientRect();
-  return ((x - left) * element.offsetWidth) / width;
-}
-
 /** Returns the CSS colour of an ink. @param {Ink} ink */
 const colour = (ink) => `var(--${ink})`;
 
@@ -94,10 +84,18 @@ const mild = (ink) => colour(ink === "text" || ink === "strong" ? "faint" : ink)
 const tinted = (ink) => ({ style: `--c: ${colour(ink)}` });
 
 /** @param {Span} span */
-const inked = ({ text, ink }) => el("span", { className: "inked", "--c": colour(ink) }, text);
+const inked = ({ text, ink }) => el("span", { className: `inked ink-${ink}`, "--c": colour(ink) }, text);
 
 /** Converts text in backquotes to code. @param {string} text */
 const marked = (text) => text.split("`").map((part, i) => (i % 2 ? el("code", {}, part) : part));
+
+/** @param {Span[]} sentences */
+function sentencesOf(sentences) {
+  return sentences.flatMap(({ text, ink }) => [
+    el("span", { className: `inked ${ink}`, "--c": colour(ink) }, ...marked(text)),
+    " ",
+  ]);
+}
 
 /**
  * Returns the class of a part, with `lit` if the text points at it.

@@ -16,6 +16,8 @@ const MOST_LANES_ASKED = 9;
 const COLUMN_WIDTH = 0.54;
 const MOST_SQUEEZE = 0.65;
 
+const TONE_INKS = { calm: "faint", active: "text", doubt: "warn", harm: "bad" };
+
 const timelineFontSize = () => parseFloat(getComputedStyle($("timeline")).fontSize);
 
 /** Returns the height of the parts above the lanes. @param {TimeFigure} figure */
@@ -42,7 +44,7 @@ class TimePlot {
     const most = figure.phases.length ? LANE_PITCH.most : LANE_PITCH.labels;
     this.pitch = clamp(pitch, LANE_PITCH.least, most);
     const hasMessages = figure.phases.length > 0 && this.pitch >= LANE_PITCH.messages;
-    this.gap = hasMessages ? Math.min(this.pitch - 15, 14) : Math.ceil(this.pitch / 8);
+    this.gap = hasMessages ? Math.min(this.pitch - 16, 11) : Math.ceil(this.pitch / 8);
     this.messages = hasMessages && this.lanes.length ? figure.messages : [];
     this.height = this.top + this.lanes.length * this.pitch;
   }
@@ -93,7 +95,7 @@ class TimePlot {
     const group = shape("g", { class: classOf(`phase ${state}`, phase) });
     const top = BAR_HEIGHT + FUNNEL_HEIGHT;
     const [left, right] = [this.x(from), this.x(to) - 1];
-    if (took) {
+    if (trueTo > trueFrom) {
       const [trueLeft, trueRight] = [this.x(trueFrom), this.x(trueTo) - 1];
       const d = `M${trueLeft} ${BAR_HEIGHT}L${left} ${top}H${right}L${trueRight} ${BAR_HEIGHT}Z`;
       // The numbers of two narrow phases would read as one.
@@ -104,16 +106,16 @@ class TimePlot {
         this.text(label, trueLeft + 3, BAR_HEIGHT / 2, trueRight - trueLeft - 3),
       );
     }
-    const room = right - left - 6;
+    const room = right - left - 8;
     const nameWidth = textWidth(`${name} `, this.size, 600);
-    const isCrowded = nameWidth + textWidth(took, this.size) > room;
-    const [tookX, tookY] = isCrowded ? [left + 4, top + 22] : [left + 4 + nameWidth, top + 9];
+    const isCrowded = !rule || nameWidth + textWidth(took, this.size) > room;
+    const [tookX, tookY] = isCrowded ? [left + 6, top + 22] : [left + 6 + nameWidth, top + 9];
     group.append(
       this.box("column", from, to, top, this.height - top),
-      this.box("heading", from, to, top, HEADING_HEIGHT),
-      this.text({ text: name, ink: took ? "text" : "faint" }, left + 4, top + 9, room, "name"),
-      this.text({ text: took, ink: "text" }, tookX, tookY, room, "took"),
-      this.text({ text: isCrowded ? "" : rule, ink: "faint" }, left + 4, top + 22, room),
+      shape("path", { class: "edge", d: `M${left - 0.5} ${top}V${this.height}` }),
+      this.text({ text: name, ink: took ? "text" : "faint" }, left + 6, top + 9, room, "name"),
+      this.text({ text: took, ink: phase.isCurrent ? "warn" : "text" }, tookX, tookY, room, "took"),
+      this.text({ text: isCrowded && took ? "" : rule, ink: "faint" }, left + 6, top + 22, room),
     );
     return group;
   }
@@ -140,21 +142,28 @@ class TimePlot {
     if (textWidth(role.text, this.size) * MOST_SQUEEZE <= forRole) {
       group.append(this.text(role, nameWidth, middle, forRole));
     }
-    for (const [i, { from, to, label, line, isSolid }] of lane.spans.entries()) {
+    for (const [i, { from, to, label, meaning, tone }] of lane.spans.entries()) {
       const end = lane.spans[i + 1]?.from ?? this.figure.width;
       // The style sheet cuts the open states off at the present, which may lie within a column.
       const last = to === this.figure.now ? Math.min(to + 1, end) : to;
-      const band = this.box(line.isHeavy ? "state heavy" : "state", from, last, y, height);
-      band.style.setProperty("--c", mild(line.ink));
-      states.append(band);
-      if (!label.text) continue;
-      const indent = end - from > 2 ? 5 : 2;
+      const [kind, ink] = typeof tone === "string" ? [tone, TONE_INKS[tone]] : ["owner", tone.owner];
+      states.append(
+        shape(
+          "g",
+          { class: `state ${kind}`, ...tinted(ink) },
+          shape("title", {}, meaning),
+          this.box("band", from, last, y, height),
+          shape("rect", { class: "start", x: this.x(from), y, width: 2, height }),
+        ),
+      );
+      if (!label) continue;
+      const indent = end - from > 2 ? 6 : 3;
       const room = this.x(end) - this.x(from) - indent - 2;
-      const width = isSolid ? Math.min(textWidth(label.text, this.size) + 5, room) + indent : 2;
-      const event = { x: this.x(from), y, width, height, style: `fill: ${mild(label.ink)}` };
-      if (label.ink !== "faint") group.append(shape("rect", event));
-      const text = isSolid ? { ...label, ink: "on" } : label;
-      group.append(this.text(text, this.x(from) + indent, middle, room));
+      // A label may be longer than a band that has only just begun.
+      const isOnSolid = kind === "owner" && textWidth(label, this.size) + indent <= this.x(to) - this.x(from);
+      const left = kind === "owner" && !isOnSolid && to < end ? this.x(last) + 3 : this.x(from) + indent;
+      const text = { text: label, ink: kind === "owner" && left < this.x(last) ? "on" : ink };
+      group.append(this.text(text, left, middle, room - (left - this.x(from) - indent), kind));
     }
     if (lane.lit) group.prepend(this.box("ring", -this.figure.gutter - 0.6, 0, y, height));
     return group;
@@ -194,12 +203,9 @@ class TimePlot {
   }
 
   draw() {
-    const { phases, ticks, scaleNames, now } = this.figure;
+    const { phases, ticks, scaleName, now } = this.figure;
     const plot = shape("svg", { width: this.width, height: this.height });
-    const heights = [BAR_HEIGHT / 2, BAR_HEIGHT + FUNNEL_HEIGHT + 9];
-    for (const [i, text] of scaleNames.entries()) {
-      plot.append(this.text({ text, ink: "faint" }, 0, heights[i], this.x(0) - 4));
-    }
+    plot.append(this.text({ text: scaleName, ink: "faint" }, 0, BAR_HEIGHT / 2, this.x(0) - 4));
     const d = `M0 ${this.height}V${this.top + 2}l-3-4h6l-3 4`;
     plot.append(
       shape("g", {}, ...phases.map((phase) => this.phase(phase))),
@@ -254,17 +260,21 @@ function partOfColumn() {
   return pace ? clamp(1 - (pace.until - t) / pace.speed[0], 0, 1) : 0;
 }
 
+/** Converts pixels to columns and lanes. @param {number} width @param {number} height @param {number} pitch */
+function figureRoom(width, height, pitch) {
+  return {
+    columns: Math.floor(width / (COLUMN_WIDTH * timelineFontSize())),
+    lanes: clamp(Math.floor(height / pitch), LEAST_LANES, MOST_LANES_ASKED),
+  };
+}
+
 /** Draws as much of the plot as fits into a height. @param {number} room */
 function drawPlot(room) {
   const box = $("plot");
   const shown = view.frame.stage.timeline;
   if (!shown) return;
   const width = box.clientWidth;
-  const lanes = Math.floor((room - headHeight(shown)) / LANE_PITCH.least);
-  setFigureRoom({
-    columns: Math.floor(width / (COLUMN_WIDTH * timelineFontSize())),
-    lanes: clamp(lanes, LEAST_LANES, MOST_LANES_ASKED),
-  });
+  setFigureRoom(figureRoom(width, room - headHeight(shown), LANE_PITCH.least));
   const figure = view.frame.stage.timeline ?? shown;
   const plot = new TimePlot(figure, width, room);
   const fits = plot.height <= room && plot.lanes.length + figure.phases.length > 0;

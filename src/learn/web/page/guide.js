@@ -13,18 +13,17 @@ function drawGuide() {
   if (view.canRun && frame.situation === "calm" && !info.hasFaults && !info.actions.length) {
     sentences.push({ text: say("invite"), ink: "strong" });
   }
-  render(inside(box, "p"), sentences, () =>
-    sentences.flatMap(({ text, ink }) => [
-      el("span", { className: `inked ${ink}`, "--c": colour(ink) }, ...marked(text)),
-      " ",
-    ]),
-  );
+  box.classList.toggle("asks", frame.isQuestion);
+  render(inside(box, "p"), sentences, () => sentencesOf(sentences));
   const next = info.lessons.findIndex((name) => !view.finished.includes(name)) + 1;
   const { score, offersReview, isReplaying } = frame.coach;
   const state = [frame.hasTrouble, frame.situation, isFirstScreen()];
-  const coach = [score, offersReview, isReplaying];
+  const coach = [score, offersReview, isReplaying, info.place];
   const key = [view.canRun, next, view.lessonOnRun, info.name, state, coach];
-  render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
+  render(inside(box, ".acts"), [key, frame.isQuestion], () => {
+    if (frame.isQuestion) return [button(say("goOn"), () => step(1), "main")];
+    return view.canRun ? offers(next) : [];
+  });
 }
 
 const isFirstScreen = () => view.info.name === "cluster/sandbox" && !view.info.actions.length;
@@ -70,6 +69,7 @@ function offers(next) {
  * @param {number} host
  */
 async function select(host) {
+  if (view.comparison) return;
   if (!view.canRun || !isFree() || !(view.live || (await startEngine()))) return;
   const isClient = host >= view.info.nodes.length;
   view.node = isClient ? -1 : host;

@@ -1,6 +1,9 @@
 "use strict";
 // Keyboard shortcuts, and the help that lists them.
 
+/** An arrow key moves by this part of the run, in whole seconds. */
+const SKIPS_PER_RUN = 60;
+
 /** Returns a function that presses one of the selected node's buttons. @param {RegExp} verbs */
 const nodeAction = (verbs) => () => {
   const action = view.frame.actions.find(({ line }) => verbs.test(line));
@@ -30,15 +33,17 @@ function moveOnCard(way) {
 
 /** @param {1 | -1} way */
 function sideways(way) {
-  if (isFree()) step(way);
+  const skip = view.comparison?.step ?? 1e6 * Math.max(1, Math.floor(endOfRun() / 1e6 / SKIPS_PER_RUN));
+  if (isFree()) goToTime(view.t + way * skip);
   else if (!moveOnCard(way)) press(way > 0 ? "enter" : "back");
 }
 
 /** @param {1 | -1} way */
-const upOrDown = (way) => (isFree() ? walk(way) : moveOnCard(way));
-
-/** @param {number} seconds */
-const jump = (seconds) => () => goToTime(view.t + seconds * 1e6);
+function upOrDown(way) {
+  const { list } = view.frame.stage;
+  if (list) selectRow(way > 0 ? list.next : list.previous);
+  else moveOnCard(way);
+}
 
 /** @param {1 | -1} way */
 function changeSpeed(way) {
@@ -48,11 +53,30 @@ function changeSpeed(way) {
   loadFrame();
 }
 
-/** Returns a function that puts text into the console. @param {string} text */
-const type = (text) => () => {
-  consoleInput.value = text;
-  consoleInput.focus();
-};
+/** Shows the next or the previous figure, and focuses its tab. @param {1 | -1} way */
+async function turnFigure(way) {
+  const names = figures().map(([name]) => name);
+  await showFigure(names.at((names.indexOf(view.figure) + way) % names.length) ?? "failover");
+  drawTabs();
+  inside($("tabs"), "[aria-selected=true]").focus({ preventScroll: true });
+}
+
+async function startSearch() {
+  if (figures().length === 0) return;
+  if (!canSearch()) await showFigure("events");
+  drawTabs();
+  findInput.focus();
+}
+
+function nextFailover() {
+  const choice = view.frame.stage.timeline?.choice;
+  if (choice) chooseFailover([(choice[0] + choice[1] - 1) % choice[1], choice[1]]);
+}
+
+function nextBranch() {
+  const { branches, current, teaches } = view.info;
+  if (!teaches && branches.length > 1) switchBranch((current + 1) % branches.length);
+}
 
 function toggleView() {
   if (view.as < 0 && view.node < 0) note(say("chooseFirst"));
@@ -60,21 +84,25 @@ function toggleView() {
 }
 
 function enterKey() {
+  const row = view.frame.stage.list?.rows.find(({ id }) => id === view.row);
   if (view.info.teaches) press("enter");
-  else if (view.playing && view.frame.pace) seek(view.frame.pace.nextPhase);
-  else if (view.node >= 0) toggleView();
+  else if (row?.at != null && row.at !== view.t) goToRow(row.id, row.at);
+  else step(1);
 }
 
-/** Picks a choice or a value of the dial, or selects a node. @param {number} index */
-function digitKey(index) {
-  if (blockOf("choices")) press({ choose: index });
-  else if (blockOf("dial")) press({ turn: index });
-  else if (index < view.info.nodes.length) select(index);
+/** Returns what a digit does: it picks a choice, a value of the dial, or a compared run. @param {string} key */
+function digitAction(key) {
+  const index = Number(key) - 1;
+  if (blockOf("choices")) return () => press({ choose: index });
+  if (blockOf("dial")) return () => press({ turn: index });
+  return view.comparison && index < 2 ? () => openCompared(index) : undefined;
 }
 
 function escapeKey() {
   note("");
-  if (view.frame.coach.menu) useMenu({ close: true });
+  if (view.comparison) closeComparison();
+  else if (view.frame.coach.menu) useMenu({ close: true });
+  else if (view.search) search("");
   else if (view.node >= 0 || view.as >= 0) select(-1);
 }
 
@@ -82,48 +110,47 @@ function escapeKey() {
 const inLesson = (input) => () => view.info.teaches && press(input);
 
 /**
- * Keys, their description in the help, and their function.
+ * A key, its description in the help, and its function. `^` means Ctrl.
  * @typedef {[string, string, () => unknown]} Shortcut
  */
 
 /** The keys that also work in a recording. @type {Shortcut[]} */
 const PLAYER_KEYS = [
   [" ", "k_play", toggle],
-  ["ArrowRight n", "k_next", () => sideways(1)],
-  ["ArrowLeft p", "k_last", () => sideways(-1)],
-  [".", "k_second", jump(1)],
-  [",", "k_secondBack", jump(-1)],
-  [">", "", jump(10)],
-  ["<", "", jump(-10)],
-  ["Home 0", "k_begin", () => goToTime(0)],
-  ["End $", "k_end", () => goToTime(view.info.end)],
+  ["Enter", "k_enter", enterKey],
+  ["<", "k_back", () => (isFree() ? step(-1) : press("back"))],
+  ["ArrowRight", "k_right", () => sideways(1)],
+  ["ArrowLeft", "k_left", () => sideways(-1)],
+  ["Home", "k_begin", () => goToTime(0)],
+  ["End", "k_end", () => goToTime(endOfRun())],
   ["+", "k_faster", () => changeSpeed(1)],
   ["=", "", () => changeSpeed(1)],
   ["-", "k_slower", () => changeSpeed(-1)],
+  ["Tab", "k_figure", () => turnFigure(1)],
   ["?", "k_help", showHelp],
-  ["Escape", "", escapeKey],
+  ["Escape", "k_close", escapeKey],
 ];
-/** The keys that need the engine. @type {Shortcut[]} */
+/** The keys that need the engine. The terminal's Ctrl-R is left to the browser. @type {Shortcut[]} */
 const ENGINE_KEYS = [
-  ["Enter", "k_enter", enterKey],
-  ["ArrowDown", "k_down", () => upOrDown(1)],
   ["ArrowUp", "k_up", () => upOrDown(-1)],
-  ["i", "k_view", toggleView],
-  ["K", "k_kill", nodeAction(/^(kill|start) /)],
-  ["S", "k_pause", nodeAction(/^(pause|resume) /)],
-  [":", "k_console", type("")],
-  ["g", "k_go", type("go ")],
-  ["Backspace", "undo", undo],
-  ["L", "k_exercise", inLesson("exercise")],
-  ["H", "k_hint", () => (view.info.teaches ? press("hint") : advise())],
-  ["c", "k_challenges", () => perform(CHALLENGES)],
-  ["r", "k_review", () => perform(REVIEW)],
-  ["l", "open", showList],
+  ["ArrowDown", "k_down", () => upOrDown(1)],
+  ["/", "k_find", startSearch],
+  ["[", "k_nodeBack", () => walk(-1)],
+  ["]", "k_node", () => walk(1)],
+  ["@", "k_view", toggleView],
+  ["^o", "earlier", nextFailover],
+  ["^x", "k_kill", nodeAction(/^(kill|start) /)],
+  ["^f", "k_pause", nodeAction(/^(pause|resume) /)],
+  ["!", "k_hint", () => (view.info.teaches ? press("hint") : advise())],
+  ["^z", "undo", undo],
+  ["\\", "k_branch", nextBranch],
+  ["|", "k_compare", toggleComparison],
+  ["^s", "save", () => view.info.teaches || save()],
+  ["^g", "k_challenges", () => perform(CHALLENGES)],
+  ["^e", "k_exercise", inLesson("exercise")],
 ];
 
-const shortcuts = () => (view.canRun ? [...ENGINE_KEYS, ...PLAYER_KEYS] : PLAYER_KEYS);
-/** @param {string} keys */
-const keysOf = (keys) => (keys === " " ? [keys] : keys.split(" "));
+const shortcuts = () => (view.canRun ? [...PLAYER_KEYS, ...ENGINE_KEYS] : PLAYER_KEYS);
 
 /**
  * Returns the lesson's input for a key of a presentation clicker, unless the console needs the key.
@@ -137,24 +164,54 @@ function clickerInput(key, target) {
   return key === "PageUp" && !wouldLoseAnswer ? "back" : null;
 }
 
-document.addEventListener("keydown", (event) => {
-  const { key } = event;
+/**
+ * Returns whether the focused element has its own use for a key.
+ * @param {string} key @param {HTMLElement} target
+ */
+function isUsedBy(key, target) {
+  const isTab = target.role === "tab";
+  if (key === "Tab") {
+    // After the last figure, Tab moves the focus on as usual.
+    const isLast = isTab && view.figure === figures().at(-1)?.[0];
+    const isOnStage = isTab || target === document.body || target.matches("#stage [tabindex='-1']");
+    return figures().length < 2 || isLast || !isOnStage;
+  }
+  if (target === consoleInput) return consoleInput.value !== "" || /^(Escape|Arrow(Up|Down))$/.test(key);
+  if (/^(INPUT|SELECT)$/.test(target.tagName)) return target !== scrub;
+  if (target.tagName === "PRE") return /^(Arrow(Up|Down)|Home|End)$/.test(key);
+  const isButton = /^(BUTTON|SUMMARY)$/.test(target.tagName) && !isTab && target.tabIndex >= 0;
+  return isButton && (key === "Enter" || (key === " " && view.goal === null));
+}
+
+/** Returns what a key does, if it is a shortcut here. @param {KeyboardEvent} event */
+function actionOf(event) {
   const target = /** @type {HTMLElement} */ (event.target);
+  // Some keyboards type signs with AltGr, which counts as Ctrl and Alt.
+  const hasCtrl = event.ctrlKey && !event.altKey;
+  const key = hasCtrl ? `^${event.key}` : event.key;
   const clicked = clickerInput(key, target);
-  const isTyping = /^(INPUT|SELECT)$/.test(target.tagName) && target !== scrub && !clicked;
-  const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
-  if (hasModifier || isTyping || !view.formed || document.querySelector("dialog[open]")) return;
-  // These keys have their own function in a focused element.
-  const pauses = key === " " && view.goal !== null;
-  if (/^( |Enter)$/.test(key) && /^(BUTTON|SUMMARY)$/.test(target.tagName) && !pauses) return;
-  if (/^(Arrow(Up|Down)|Home|End)$/.test(key) && target.tagName === "PRE") return;
-  let action = shortcuts().find(([keys]) => keysOf(keys).includes(key))?.[2];
-  if (/^[1-9]$/.test(key)) action = () => digitKey(Number(key) - 1);
-  if (target === scrub && /^Arrow(Up|Down)$/.test(key)) action = jump(key === "ArrowUp" ? 1 : -1);
-  if (clicked) action = () => press(clicked);
-  if (!action) return;
-  event.preventDefault();
-  action();
+  if (clicked) return () => press(clicked);
+  if (key === "Tab" && event.shiftKey) {
+    return target.role === "tab" && view.figure !== "failover" ? () => turnFigure(-1) : undefined;
+  }
+  // Without a selected node, Ctrl-F searches the page as usual.
+  if (isUsedBy(key, target) || (key === "^f" && view.node < 0)) return undefined;
+  if (/^[1-9]$/.test(key)) return digitAction(key);
+  return shortcuts().find(([name]) => name === key)?.[2];
+}
+
+document.addEventListener("keydown", (event) => {
+  const isBrowsers = event.metaKey || (event.altKey && !event.ctrlKey) || event.isComposing;
+  if (isBrowsers || !view.formed || document.querySelector("dialog[open]")) return;
+  const action = actionOf(event);
+  if (action) {
+    event.preventDefault();
+    action();
+    return;
+  }
+  // As in the terminal, a letter begins a command.
+  const isField = event.target !== scrub && /** @type {Element} */ (event.target).matches("input, select");
+  if (/^[a-z]$/i.test(event.key) && !event.ctrlKey && !isField) consoleInput.focus();
 });
 
 const KEY_CAPS = /** @type {Record<string, string>} */ ({
@@ -163,26 +220,27 @@ const KEY_CAPS = /** @type {Record<string, string>} */ ({
   ArrowLeft: "←",
   ArrowUp: "↑",
   ArrowDown: "↓",
-  Backspace: "⌫",
+  Escape: "Esc",
   Enter: "↵",
 });
 
 function showHelp() {
   const dialog = /** @type {HTMLDialogElement} */ ($("keys"));
-  const parts = ["h_cards", "h_arrows", "h_wall", "h_timeline"];
+  const parts = ["h_cards", "h_arrows", "h_wall", "h_timeline", "h_bar"];
   if (view.info.cluster) parts.unshift("h_map");
   if (view.frame.stage.table) parts.push("h_table");
   if (view.canRun) parts.push("h_try");
   const rows = shortcuts()
     .filter(([, word]) => word)
-    .map(([keys, word]) => {
-      const caps = keysOf(keys).flatMap((key) => [el("kbd", {}, KEY_CAPS[key] ?? key), " "]);
-      return el("tr", {}, el("th", { scope: "row" }, ...caps), el("td", {}, say(word)));
+    .map(([key, word]) => {
+      const cap = KEY_CAPS[key] ?? key.replace(/^\^(.)/, (_, letter) => `Ctrl-${letter.toUpperCase()}`);
+      return el("div", {}, el("dt", {}, el("kbd", {}, cap)), el("dd", {}, say(word)));
     });
   inside(dialog, "div").replaceChildren(
     el("ul", {}, ...parts.map((word) => el("li", {}, say(word)))),
     el("h3", {}, say("keys")),
-    el("table", {}, ...rows),
+    view.canRun ? el("p", {}, say("h_keys")) : "",
+    el("dl", {}, ...rows),
   );
   dialog.showModal();
 }

@@ -47,10 +47,16 @@ async function toLink(place) {
   if (place.stop) parts.set("stop", String(place.stop));
   if (place.dial != null) parts.set("dial", String(place.dial));
   if (place.exercise) parts.set("exercise", "1");
-  place.actions.forEach(([t, line]) => parts.append("do", `${(t / 1e6).toFixed(6)} ${line}`));
+  const timed = (/** @type {[Micros, string]} */ [t, line]) => `${(t / 1e6).toFixed(6)} ${line}`;
+  place.actions.forEach((action) => parts.append("do", timed(action)));
+  place.sweep.forEach((setting) => parts.append("sweep", setting));
+  if (place.opened) parts.set("open", String(place.opened));
+  if (place.review) parts.set("review", timed(place.review));
+  place.secondActions.forEach((action) => parts.append("do2", timed(action)));
   parts.set("t", (place.t / 1e6).toFixed(6).replace(/\.?0+$/, ""));
   if (place.as) parts.set("as", place.as);
   if (place.node) parts.set("node", place.node);
+  if (place.figure !== "failover") parts.set("view", place.figure);
   // A link that fixes the language continues to do so.
   if (new URLSearchParams(location.hash.slice(1)).has("lang"))
     parts.set("lang", ["en", "zh"][lang]);
@@ -77,19 +83,27 @@ async function fromLink(hash) {
   }
   /** @param {string} key */
   const number = (key) => (/^\d+$/.test(parts.get(key) ?? "") ? Number(parts.get(key)) : undefined);
+  /** @param {string} key @returns {[Micros, string][]} */
+  const timed = (key) =>
+    parts.getAll(key).map((line) => {
+      const [at, ...rest] = line.split(" ");
+      return [micros(at), rest.join(" ")];
+    });
   return {
     name: parts.get("run") ?? undefined,
     text,
     seed: number("seed"),
     model: number("model"),
     set: parts.getAll("set"),
-    actions: parts.getAll("do").map((line) => {
-      const [at, ...rest] = line.split(" ");
-      return [micros(at), rest.join(" ")];
-    }),
+    actions: timed("do"),
+    sweep: parts.getAll("sweep"),
+    opened: number("open"),
+    review: timed("review")[0] ?? null,
+    secondActions: timed("do2"),
     t: micros(parts.get("t")),
     as: parts.get("as") ?? "",
     node: parts.get("node") ?? "",
+    figure: parts.get("view") ?? "failover",
     lesson: parts.has("lesson"),
     stop: number("stop"),
     dial: number("dial"),

@@ -99,6 +99,12 @@ function halt(error) {
 // A page that returns from the browser's history has lost its run, but its address has the moment.
 addEventListener("pageshow", ({ persisted }) => persisted && program && location.reload());
 
+/** Returns a recorded frame with a list in place of its own figure. @param {Frame} frame @param {string} figure */
+function withFigure(frame, figure) {
+  const list = frame.stage[`list ${figure}`];
+  return list ? { ...frame, stage: { ...frame.stage, list, lens: null, timeline: null } } : frame;
+}
+
 /**
  * Answers requests from a recording, which cannot be changed.
  * @param {Recording} run @returns {Ask}
@@ -116,14 +122,21 @@ function recorded(run) {
       case "info":
         return run.info;
       case "work":
-        return { formed: true, known: run.info.end, done: true, counted: true };
+        return { formed: true, known: run.info.end, done: true };
       case "see": {
-        // Playback stops at the first frame of a failover.
+        // Playback stops at the first frame of a failover, and at a question.
         const [first, ...passed] = run.frames.slice(
           countAt(question.since ?? question.t) - 1,
           countAt(question.t),
         );
-        return passed.find((frame) => frame.pace && !first.pace) ?? passed.at(-1) ?? first;
+        const stop = passed.find((frame) => frame.isQuestion || (frame.pace && !first.pace));
+        return withFigure(stop ?? passed.at(-1) ?? first, question.figure);
+      }
+      case "moment": {
+        const { t, isBack } = question;
+        const moments = run.moments ?? [];
+        if (isBack) return moments.findLast((at) => at < t) ?? 0;
+        return moments.find((at) => at > t) ?? run.info.end;
       }
       case "complete":
         return { line: question.line, all: [] };

@@ -1,7 +1,6 @@
 "use strict";
 // Starts the page, runs the loop that computes, plays and draws, and connects the buttons.
 
-const scrub = /** @type {HTMLInputElement} */ ($("scrub"));
 const speedChoice = /** @type {HTMLSelectElement} */ ($("speed"));
 
 /** Sets all fixed texts in the current language. */
@@ -15,8 +14,7 @@ function translate() {
     if (element instanceof HTMLButtonElement) element.title = element.ariaLabel;
   }
   $("open").title = say("open");
-  scrub.ariaLabel = say("time");
-  searchInput.placeholder = say("find");
+  searchInput.placeholder = findInput.placeholder = say("find");
   put($("lang"), lang ? "English" : "中文");
   $("lang").lang = lang ? "en" : "zh";
   const speeds = SPEEDS.map(([times, per]) => (per > 1 ? `1/${per}` : `${times}×`));
@@ -35,12 +33,14 @@ function drawHeader() {
   put($("title"), shortened({ forms, ink: "text" }, room, size, 650));
   const kind = info.cluster ? "Redis Cluster" : info.sentinels ? "Redis Sentinel" : "Redis";
   put($("what"), say("simulated", kind));
+  const changes = view.comparison ? [{ text: view.comparison.note, ink: "faint" }] : info.changes;
+  render($("changes"), changes, () => changes.map(inked));
   const title = `${forms[0]} · ${say("simulated", kind)}`;
   if (document.title !== title) document.title = title;
   /** @type {HTMLButtonElement} */ ($("open")).disabled = !view.canRun;
   // A recording has only one language.
   $("lang").hidden = !view.canRun;
-  $("save").hidden = !view.canRun || info.teaches;
+  $("save").hidden = !view.canRun || info.teaches || view.comparison !== null;
 }
 
 /** Shows the clock and the controls of playback. */
@@ -57,43 +57,67 @@ function drawTransport() {
   const isNext = view.t === 0 || view.info.actions.at(-1)?.[0] === view.t;
   $("play").classList.toggle("waits", isNext && !view.playing && !view.info.teaches);
   speedChoice.selectedIndex = SPEEDS.findIndex((speed) => speed === view.speed) + 1;
-  scrub.max = String(view.info.end);
-  // Screen readers would announce every frame.
-  if (view.playing && document.activeElement === scrub) return;
-  scrub.value = String(view.t);
-  scrub.ariaValueText = seconds(view.t, 1);
+  const bar = view.comparison ? view.comparison.bar : view.frame.stage.bar;
+  if (isFree() && bar) drawRunBar(bar);
 }
 
 /** Returns the link to the present moment. @returns {Link} */
 function currentLink() {
-  const { name, seed, model, actions, nodes, teaches, exercise } = view.info;
-  const { text, set, t } = view;
+  const { name, seed, model, nodes, teaches, exercise, compared, place, link } = view.info;
+  const [actions, secondActions = []] = compared?.actions ?? [view.info.actions];
+  // The changed run of a review is a scenario of its own.
+  const isReplay = place === 1 && view.sweep.length === 0;
+  const { text, set } = isReplay && link ? link : view;
+  const isPair = compared !== null && compared.branches === null;
+  const sweep = compared && !isPair ? [] : view.sweep;
+  const own = compared && !isPair && place !== null ? view.sweep.slice(place, place + 1) : [];
   const lesson = teaches && !exercise;
-  const stop = lesson ? view.frame.card?.progress[0] : undefined;
-  const dial = blockOf("dial")?.chosen;
-  const selection = { as: hostNames()[view.as] ?? "", node: nodes[view.node] ?? "" };
-  return { name, text, seed, model, set, actions, t, ...selection, lesson, stop, dial, exercise };
+  return {
+    name,
+    text: text ?? undefined,
+    seed,
+    model,
+    set: [...set, ...own],
+    actions,
+    t: view.t,
+    as: hostNames()[view.as] ?? "",
+    node: nodes[view.node] ?? "",
+    figure: view.figure,
+    sweep,
+    review: isPair ? view.review : null,
+    secondActions,
+    opened: sweep.length && !compared ? (place ?? 0) + 1 : undefined,
+    lesson,
+    stop: lesson ? view.frame.card?.progress[0] : undefined,
+    dial: blockOf("dial")?.chosen,
+    exercise,
+  };
 }
+
+/** @param {Link} place */
+const isComparison = ({ sweep, review, secondActions, opened }) =>
+  !opened && (sweep.length > 0 || review !== null || secondActions.length > 0);
 
 /** The run that opens if a link names none. @type {Recording} */
 let home;
 
 /** Returns whether a link leads to the run that opens by itself. @param {Link} place */
-function isHome({ name, text, seed, set, broken }) {
+function isHome({ name, text, seed, set, sweep, secondActions, review, broken }) {
   const { info } = home;
   return (
     !broken &&
     (text ?? home.text) === home.text &&
     (name ?? info.name) === info.name &&
     (seed ?? info.seed) === info.seed &&
-    !set.length
+    !review &&
+    set.length + sweep.length + secondActions.length === 0
   );
 }
 
 /** Returns whether a recording is enough to show a link. @param {Link} place */
 function isRecorded(place) {
-  const needsEngine =
-    place.actions.length || place.lesson || place.exercise || place.as || place.node;
+  const hasView = place.as || place.node || place.figure !== "failover";
+  const needsEngine = place.actions.length || place.lesson || place.exercise || hasView;
   return isHome(place) && !(needsEngine && (view.canRun || place.actions.length));
 }
 
@@ -105,9 +129,10 @@ async function goTo(place) {
   }
   if (place.name == null) place.text ??= home.text ?? undefined;
   const { name = place.text == null ? home.info.name : "scenario", text, seed, model, set } = place;
-  if (!openRun({ name, text, seed, model, set })) return false;
+  if (!openRun({ name, text, seed, model, set, sweep: place.sweep })) return false;
+  if (view.info.compared) openCompared(place.opened === 2 ? 1 : 0);
   const { t, stop, dial, picture, exercise, actions } = place;
-  const isLesson = view.live && view.info.lesson !== null;
+  const isLesson = view.live && view.info.lesson !== null && !place.sweep.length;
   if (isLesson && exercise) teach({ exercise });
   else if (isLesson && !actions.length && (place.lesson || !t)) {
     teach({ t, stop, picture });
@@ -115,17 +140,15 @@ async function goTo(place) {
     if (dial != null && shown?.values[dial] && dial !== shown.chosen) press({ turn: dial });
     return true;
   }
-  for (const [t, what] of place.actions) {
-    reach(t);
-    // The engine applies an action after all events up to this time.
-    view.t = t - 1;
-    const answer = ask({ do: "line", t: view.t, line: what });
-    if (answer.error) note(answer.error, true);
-    else if (answer.info) continueFrom(answer.info);
+  repeatActions(actions);
+  if (isComparison(place)) {
+    followComparison(place);
+    play(false);
   }
   Object.assign(view, {
     as: hostNames().indexOf(place.as),
     node: view.info.nodes.indexOf(place.node),
+    figure: view.info.figures.find(([name]) => name === place.figure)?.[0] ?? "failover",
   });
   if (t || !exercise) seek(t);
   return true;
@@ -193,7 +216,7 @@ const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 let isPressed = false;
 /** @param {PointerEvent} event */
 function holdPicture({ target, button }) {
-  isPressed = button === 0 && target instanceof Element && !!target.closest("button, summary");
+  isPressed = button === 0 && target instanceof Element && !!target.closest("button, summary, #listing tr");
 }
 addEventListener("pointerdown", holdPicture, { capture: true });
 for (const end of ["pointerup", "pointercancel", "contextmenu", "blur"])
@@ -206,18 +229,17 @@ for (const end of ["pointerup", "pointercancel", "contextmenu", "blur"])
 function tick(now) {
   if (document.body.dataset.broken || !view.info) return;
   if (view.formed && hasReruns()) workOnReruns(2 * BUDGET);
-  else if (!isComputed()) work(view.playing ? BUDGET : 2 * BUDGET);
+  else if (!view.done) work(view.playing ? BUDGET : 2 * BUDGET);
   if (now >= loadFrame.next) advance(now);
   if (view.formed && !view.playing && changesAtRest()) loadFrame();
   $("wait").hidden = view.formed;
   $("stage").classList.toggle("forming", !view.formed);
   if (!view.formed) put($("wait"), say(view.done ? "unformed" : "forming"));
   else if (!view.isDrawn && !isPressed) draw();
-  if (!isComputed() || (view.formed && (view.playing || hasReruns() || changesAtRest()))) wake();
+  if (!view.done || (view.formed && (view.playing || hasReruns() || changesAtRest()))) wake();
 }
 
-const isComputed = () => view.done && view.counted;
-const changesAtRest = () => view.frame.isUnfinished || repeatsHeartbeat();
+const changesAtRest = () => (!view.comparison && view.frame.isUnfinished) || repeatsHeartbeat();
 
 /** Browsers limit how often the address may change. */
 function rememberSoon() {
@@ -231,15 +253,22 @@ rememberSoon.timer = 0;
 function draw() {
   view.isDrawn = true;
   rememberSoon();
+  document.body.classList.toggle("compares", view.comparison !== null);
   drawConsole();
   drawLesson();
   drawHeader();
   drawTransport();
+  drawBranches();
+  if (view.comparison) {
+    drawComparisonCard(view.comparison);
+    drawComparison(view.comparison);
+    return;
+  }
   drawGuide();
   drawMenu();
   drawAdvice();
   drawNode();
-  drawBranches();
+  drawTabs();
   // The stage comes last, because it fits itself into the room that is left.
   drawStage(view.frame.stage);
 }
@@ -258,7 +287,6 @@ speedChoice.onchange = () => {
   loadFrame();
 };
 $("scene").onpointerdown = () => view.packet && pickPacket(null);
-scrub.oninput = () => goToTime(Number(scrub.value));
 inside($("note"), "button").onclick = () => note("");
 prefersDark.addEventListener("change", redraw);
 new ResizeObserver(redraw).observe($("stage"));
@@ -286,7 +314,7 @@ new ResizeObserver(redraw).observe($("stage"));
   const isShown = isRecorded(place) && (recording !== null || !place.t);
   if (isShown || recording) {
     ask = recorded(home);
-    await goTo({ ...(await fromLink("")), t: place.t });
+    await goTo({ ...(await fromLink("")), t: place.t, figure: place.figure });
     // Draw first, because the engine is large.
     await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
   }

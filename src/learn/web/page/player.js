@@ -30,6 +30,8 @@ const UNSET = /** @type {never} */ (null);
 const view = {
   info: /** @type {Info} */ (UNSET),
   frame: /** @type {Frame} */ (UNSET),
+  /** While two runs are compared, it takes the place of `frame`. */
+  comparison: /** @type {Comparison | null} */ (null),
   t: 0,
   /** The node or the client whose beliefs the stage shows, or -1. */
   as: -1,
@@ -39,6 +41,10 @@ const view = {
   packet: /** @type {PacketChoice | null} */ (null),
   /** The failover that the reader has chosen, and how many there were to choose from. */
   failover: /** @type {[number, number] | null} */ (null),
+  /** The figure under the cards. In a list, a `row` of null follows the run. */
+  figure: "failover",
+  row: /** @type {number | null} */ (null),
+  search: "",
   room: /** @type {FigureRoom | null} */ (null),
   playing: false,
   /** Null is the automatic speed. */
@@ -49,9 +55,8 @@ const view = {
   lessonOnRun: "",
   /** The time up to which the run is computed. */
   known: 0,
-  /** Whether the run is computed to its end, and whether the clients' writes are counted. */
+  /** Whether the run is computed to its end. */
   done: false,
-  counted: false,
   formed: false,
   /** Whether the engine runs. Before, the page shows a recording or only the first frame. */
   live: false,
@@ -60,6 +65,10 @@ const view = {
   /** The text of the scenario, unless it is a built-in one. */
   text: /** @type {string | undefined} */ (undefined),
   set: /** @type {string[]} */ ([]),
+  /** The two settings of a sweep. */
+  sweep: /** @type {string[]} */ ([]),
+  /** The time and the line at which the reader has picked a change of the review. */
+  review: /** @type {[Micros, string] | null} */ (null),
   /** The names of the lessons that the reader has finished. */
   finished: /** @type {string[]} */ ([]),
   isDrawn: false,
@@ -89,6 +98,7 @@ const isFree = () => !view.info.teaches || view.frame.card?.has_console === true
 
 /** Returns whether a lesson rests at a stop that is about the heartbeat. */
 function repeatsHeartbeat() {
+  if (view.comparison) return false;
   if (view.playing || view.packet || matchMedia("(prefers-reduced-motion)").matches) return false;
   return view.frame?.stage.mesh.some((link) => link.lit);
 }
@@ -113,19 +123,23 @@ note.timer = 0;
 /** @param {Info} info */
 function setInfo(info) {
   view.info = info;
-  view.done = view.counted = false;
+  if (!info.compared) view.comparison = null;
+  view.done = false;
   redraw();
 }
 
 /** Opens a run. On an error, shows a message and returns false. @param {Partial<Link>} place */
 function openRun(place) {
+  // Only the program remembers which settings of its scenario were changed.
+  const isExported = !program && place.text != null && place.text === home.text;
   const info = ask({
     do: "open",
     name: place.name,
     text: place.text,
     seed: place.seed,
     model: place.model,
-    set: place.set ?? [],
+    set: place.set?.length || !isExported ? (place.set ?? []) : home.set,
+    sweep: place.sweep ?? [],
   });
   if (info.error) {
     note(info.error, true);
@@ -136,8 +150,8 @@ function openRun(place) {
     return openRun({ ...place, seed: 1000 + Math.floor(Math.random() * 9000) });
   note(info.warning ?? "", !!info.warning);
   // The engine has replaced any passwords. A recording has none.
-  const { text, set } = info.link ?? place;
-  Object.assign(view, { text: text ?? undefined, set: set ?? [] });
+  const { text, set = [], sweep = [] } = info.link ?? place;
+  Object.assign(view, { text: text ?? undefined, set, sweep, review: null });
   begin(info);
   return true;
 }
@@ -146,6 +160,7 @@ function openRun(place) {
 function begin(info) {
   Object.assign(view, { t: 0, as: -1, node: -1, failover: null, playing: false, goal: null });
   Object.assign(view, { formed: false, lessonOnRun: "", known: 0 });
+  Object.assign(view, { figure: "failover", row: null, search: "" });
   printText("");
   loadFinished();
   setInfo(info);
@@ -163,7 +178,7 @@ function work(ms) {
     if (took > BUDGET) work.events = Math.max(300, work.events / 2);
     else if (took < BUDGET / 2) work.events = Math.min(4000, work.events * 2);
     if (w.error) {
-      view.done = view.counted = true;
+      view.done = true;
       return note(w.error, true);
     }
     if (w.formed && !view.formed) {
@@ -172,9 +187,11 @@ function work(ms) {
       // Show the first picture before computing more.
       return;
     }
-    [view.done, view.counted] = [w.done, w.counted];
+    view.done = w.done;
+    // The run bar and a comparison show what is still to come.
+    if (view.done) loadFrame();
     if (w.formed) view.known = Math.max(view.known, Math.min(w.known, view.info.end));
-  } while (!(view.done && view.counted) && performance.now() < until);
+  } while (!view.done && performance.now() < until);
 }
 
 work.events = 1000;
@@ -185,22 +202,29 @@ function reach(t) {
 }
 
 /**
- * Loads the present moment. If playback has come from `since`, it stops where a failover begins.
+ * Loads the present moment. If playback has come from `since`, it stops where a failover begins, and
+ * pauses at a question.
  * @param {Micros} [since]
  */
 function loadFrame(since) {
   if (!view.formed) return;
+  if (view.info.compared) return loadComparison();
   const begin = performance.now();
   const t = Math.floor(view.t);
   const wasPaced = Boolean(view.frame?.pace);
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
-  const { speed, packet, room } = view;
+  const { speed, packet, room, figure, row, search } = view;
   const failover = view.failover?.[0];
   const stoppedFor = repeatsHeartbeat() ? Math.floor(begin) : 0;
-  view.frame = ask({ do: "see", t, since, node, as, speed, packet, room, failover, stoppedFor });
+  const choices = { node, as, packet, failover, figure, row, search };
+  view.frame = ask({ do: "see", t, since, speed, room, stoppedFor, ...choices });
   // The frame of a recording is usually a little earlier than the present.
   const hasStopped = view.live ? view.frame.t < t : view.frame.pace && !wasPaced;
-  if (since != null && view.frame.t > since && hasStopped) view.t = view.frame.t;
+  const { isQuestion } = view.frame;
+  if (since != null && view.frame.t > since && (hasStopped || isQuestion)) {
+    view.t = view.frame.t;
+    if (isQuestion) play(false);
+  }
   if (view.frame.coach.news) note(view.frame.coach.news);
   view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
   redraw();
@@ -212,9 +236,45 @@ function loadFrame(since) {
 }
 loadFrame.next = 0;
 
+function loadComparison() {
+  const t = Math.floor(view.t);
+  view.comparison = ask({ do: "seeBoth", t, room: view.room });
+  if (view.comparison.now !== t) view.t = view.comparison.now;
+  redraw();
+}
+
+const endOfRun = () => view.comparison?.stop ?? view.info.end;
+
 /** Null shows the latest failover. @param {[number, number] | null} choice */
 function chooseFailover(choice) {
   view.failover = choice;
+  loadFrame();
+}
+
+/** @param {string} figure */
+async function showFigure(figure) {
+  if (view.canRun && !view.live && !(await startEngine())) return;
+  Object.assign(view, { figure, row: null, search: "" });
+  loadFrame();
+}
+
+/** Pauses, so that the row stays in place. @param {number | null} row */
+function selectRow(row) {
+  if (row === null || !view.live) return;
+  if (isFree()) play(false);
+  view.row = row;
+  loadFrame();
+}
+
+/** @param {number} row @param {Micros} t */
+function goToRow(row, t) {
+  goToTime(t);
+  selectRow(row);
+}
+
+/** Lists only the rows that contain a text. @param {string} text */
+function search(text) {
+  Object.assign(view, { search: text, row: null });
   loadFrame();
 }
 
@@ -227,8 +287,8 @@ function setFigureRoom(room) {
 
 /** @param {Micros} t */
 function seek(t) {
-  view.packet = null;
-  view.t = clamp(Math.round(t), 0, view.info.end);
+  view.packet = view.row = null;
+  view.t = clamp(Math.round(t), 0, endOfRun());
   reach(view.t + LOOK_AHEAD);
   loadFrame();
 }
@@ -247,13 +307,14 @@ function play(on) {
   view.playing = on;
   advance.at = performance.now();
   view.packet = null;
+  if (on) view.row = null;
   redraw();
 }
 
 /** Plays or pauses. At the end, starts from the beginning. */
 function toggle() {
   if (!isFree() && !view.goal) return;
-  if (!view.playing && view.t >= view.info.end) seek(0);
+  if (!view.playing && view.t >= endOfRun()) seek(0);
   play(!view.playing);
 }
 
@@ -261,7 +322,7 @@ function toggle() {
 function pace() {
   const ratio = (/** @type {Speed | null | undefined} */ speed) => speed && speed[0] / speed[1];
   const chosen = isFree() && ratio(view.speed);
-  const suggested = ratio(view.frame.pace?.speed) ?? 1;
+  const suggested = ratio(view.comparison?.speed ?? view.frame.pace?.speed) ?? 1;
   if (chosen) return chosen;
   if (suggested < 1 || !(view.info.teaches || view.goal)) return suggested;
   return ratio(view.goal?.speed) ?? Math.max(1, view.goal?.leastSpeed ?? 1);
@@ -269,6 +330,7 @@ function pace() {
 
 /** Returns the next event of a failover, at which the automatic speed changes. */
 function nextPaceChange() {
+  if (view.comparison) return Infinity;
   const until = view.frame.pace?.until ?? Infinity;
   return until > view.t && !(isFree() && view.speed) ? until : Infinity;
 }
@@ -279,10 +341,10 @@ function advance(now) {
   advance.at = now;
   if (!view.playing || !view.formed) return;
   const since = Math.floor(view.t);
-  const end = view.goal?.to ?? view.info.end;
+  const end = view.goal?.to ?? endOfRun();
   const known = view.done ? end : Math.max(view.t, view.known - LOOK_AHEAD);
   view.t = Math.min(view.t + ms * 1000 * pace(), nextPaceChange(), end, known);
-  loadFrame(view.speed ? undefined : since);
+  loadFrame(since);
   if (view.t >= end) reachGoal();
 }
 advance.at = 0;
@@ -300,6 +362,7 @@ function reachGoal() {
 async function perform(line) {
   if (line === ADVISE) return advise();
   if (!view.live && !(await startEngine())) return;
+  closeComparison();
   // The command before this one runs to its end first.
   if (view.goal) reachGoal();
   const answer = ask({ do: "line", t: Math.floor(view.t), line, node: Math.max(0, view.node) });
@@ -307,19 +370,13 @@ async function perform(line) {
   note(answer.added?.note ?? "");
   // Links need the scenario with the new node, and the hosts after it have new numbers.
   if (answer.added) Object.assign(view, { text: answer.added.text, as: -1, packet: null });
-  printText(answer.print ?? (answer.slot == null ? "" : ownerOf(answer.slot)));
+  printText(answer.print ?? "");
   if (answer.select != null) select(answer.select);
   if (answer.info) continueFrom(answer.info);
   if (answer.done != null && !view.playing) waitFor(answer.done);
   if (answer.go != null) goToTime(answer.go);
   if (answer.save != null) save(answer.save);
-  followCoach(answer);
-}
-
-/** Says who owns a slot, according to the map on the stage. @param {number} slot */
-function ownerOf(slot) {
-  const range = view.frame.stage.maps[0]?.ranges.find((range) => slot <= range.last);
-  return [say("slot", slot), ...(range ? [range.owner.text] : [])].join(": ");
+  followCoach(answer, line);
 }
 
 /** Lets time run until a command has finished. @param {Micros} to */
@@ -349,11 +406,11 @@ function startEngine() {
     view.canRun = engine !== null;
     redraw();
     if (!engine) return false;
-    const { t, as, node, text, info, playing } = view;
+    const { t, as, node, figure, text, info, playing } = view;
     ask = engine;
     view.live = true;
     if (!info || !openRun({ name: info.name, text, seed: info.seed })) return true;
-    Object.assign(view, { as, node, playing });
+    Object.assign(view, { as, node, figure, playing });
     seek(t);
     return true;
   })();
@@ -368,15 +425,36 @@ function startEngine() {
 }
 startEngine.begun = /** @type {Promise<boolean> | null} */ (null);
 
-/** @param {number} branch */
-function switchBranch(branch) {
-  setInfo(ask({ do: "branch", branch }));
-  view.known = 0;
+/** Shows another branch, another run or a comparison, at the same time. @param {Info} info */
+function showRun(info) {
+  if (info.error) return note(info.error, true);
+  setInfo(info);
+  Object.assign(view, { known: 0, goal: null, failover: null });
+  if (info.compared) return loadFrame();
+  // The other run may have other nodes, and may not have been formed yet.
+  view.formed = false;
+  if (view.node >= info.nodes.length || view.as >= info.nodes.length) view.node = view.as = -1;
   seek(view.t);
+}
+
+/** @param {number} branch */
+const switchBranch = (branch) => showRun(ask({ do: "branch", branch }));
+
+/** Repeats the actions of a link. @param {Link["actions"]} actions */
+function repeatActions(actions) {
+  for (const [t, line] of actions) {
+    reach(t);
+    // The engine applies an action after all events up to this time.
+    view.t = t - 1;
+    const answer = ask({ do: "line", t: view.t, line });
+    if (answer.error) note(answer.error, true);
+    else if (answer.info) continueFrom(answer.info);
+  }
 }
 
 /** Goes back to before the last action, in the branch that does not have it. */
 function undo() {
+  closeComparison();
   const { actions, branches, current } = view.info;
   const last = actions.at(-1);
   if (!last || !isFree()) return;
@@ -403,7 +481,9 @@ function download(file, text) {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-/** Goes a second forward or back. @param {1 | -1} way */
+/** Goes to the next or the previous moment that matters. @param {1 | -1} way */
 function step(way) {
-  goToTime(view.t + way * 1e6);
+  if (!isFree()) return;
+  goToTime(ask({ do: "moment", t: Math.floor(view.t), isBack: way < 0 }));
+  put($("said"), seconds(view.t));
 }

@@ -91,7 +91,7 @@ function coveredHeights(stage, { boxes, rowEnds }) {
  * Shares out the height below the slot map, and returns the part that is left for the plot.
  * @param {Stage} stage @param {number[]} covered See `coveredHeights`.
  */
-function fitParts({ timeline }, covered) {
+function fitParts({ timeline, list }, covered) {
   const [hosts, notes] = [$("hosts"), $("notes")];
   hosts.style.maxHeight = "";
   notes.className = "";
@@ -100,8 +100,8 @@ function fitParts({ timeline }, covered) {
   const aroundPlot = $("timeline").offsetHeight - $("plot").offsetHeight + TIMELINE_MARGINS;
   const room = $("picture").clientHeight - (timeline ? aroundPlot : 0);
   const roomBeside = (/** @type {number} */ height) =>
-    room - hosts.offsetHeight - $("lens").offsetHeight - height;
-  const needed = pointedHeight(timeline);
+    room - hosts.offsetHeight - $("tabs").offsetHeight - $("lens").offsetHeight - height;
+  const needed = list ? LEAST_LIST_HEIGHT : pointedHeight(timeline);
   const isTight = () => {
     const most = notes.querySelector(".lit") ? Infinity : LEAST_REPLY_HEIGHT;
     return roomBeside(Math.min(notesHeight(), most)) < needed;
@@ -152,5 +152,6 @@ function drawStage(stage) {
   const hasNewReply = render($("transcript"), transcript, () => transcript.map(exchangeOf));
   const tableHeights = [$("picture").clientHeight / 2];
   drawPlot(fitParts(stage, seating ? coveredHeights(stage, seating) : tableHeights));
+  drawListFigure(stage.list);
   if (hasNewReply || (hasNewFigures && !view.playing)) revealLit();
 }

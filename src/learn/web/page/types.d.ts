@@ -6,14 +6,16 @@ type NodeIndex = number;
 
 /** The parameters and the reply of each request. */
 interface Requests {
-  open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[] }, Info];
+  open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[]; sweep: string[] }, Info];
   library: [{}, LibraryEntry[]];
   /** The lessons that were finished, here or in the terminal. Only the program answers it. */
   finished: [{}, string[]];
   info: [{}, Info];
   work: [{ events: number }, Work];
-  /** With `since`, the frame may be earlier than `t`, where a command begins a failover. */
-  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; room: FigureRoom | null; failover?: number; stoppedFor?: number }, Frame];
+  /** With `since`, the frame may be earlier than `t`, where a command begins a failover or a question is asked. */
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; room: FigureRoom | null; failover?: number; stoppedFor?: number; figure: string; row: number | null; search: string }, Frame];
+  /** The next moment that matters, or the previous one. */
+  moment: [{ t: Micros; isBack: boolean }, Micros];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
   /** Closes the advice. The line `advise` asks for it. */
   dismiss: [{}, {}];
@@ -22,6 +24,10 @@ interface Requests {
   complete: [{ line: string }, { line: string; all: string[] }];
   console: [{ t: Micros }, ConsoleLine[]];
   branch: [{ branch: number }, Info];
+  /** Opens a comparison. Until it is closed, `work` and `moment` concern both of its runs. */
+  compare: [{ branch?: number }, Info];
+  seeBoth: [{ t: Micros; room: FigureRoom | null }, Comparison];
+  openCompared: [{ place: number; t: Micros }, Info];
   save: [{}, { text: string; file: string; error?: string }];
   teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
   press: [{ input: Input | null; t: Micros }, Move];
@@ -44,15 +50,14 @@ interface LineResult {
   /** When the command has finished. */
   done?: Micros;
   go?: Micros;
-  slot?: number;
   /** The node that the console is now connected to. */
   select?: NodeIndex;
   save?: string;
   print?: string;
   /** Whether the frames now have a menu. */
   menu?: boolean;
-  /** A run with the same faults and one change has taken the place of the reader's own. */
-  replay?: { info: Info; text: string; t: Micros };
+  /** The reader's run is now compared with one that has the same faults and one change. */
+  compared?: Info;
   /** The reader's own run is back. */
   own?: Info;
   error?: string;
@@ -70,13 +75,21 @@ interface Info {
   model: number;
   /** Why the run may differ from the saved one. */
   warning: string | null;
-  /** In the reply to `open`: its text and settings, with stand-ins for their passwords. */
-  link?: { text: string | null; set: string[] };
+  /** The text and settings of `open`, or of a review's changed run, with stand-ins for passwords. */
+  link?: { text: string | null; set: string[]; sweep?: string[] };
+  /** While a comparison is open: the user's actions in both runs, and their indices if they are branches. */
+  compared: { actions: [Micros, string][][]; branches: number[] | null } | null;
+  /** Whether this is the first (0) or the second run (1) of a sweep or a review. */
+  place: number | null;
   end: Micros;
   cluster: boolean;
   sentinels: boolean;
   nodes: string[];
   clients: string[];
+  /** The seed and the changed settings. */
+  changes: Span[];
+  /** The name of each figure, and the word on its tab. */
+  figures: [string, string][];
   /** Whether the scenario itself changes the deployment. */
   hasFaults: boolean;
   /** The title, if the scenario is a lesson. */
@@ -103,7 +116,7 @@ interface Info {
 /** The name is empty for the original run. */
 interface BranchInfo { name: string; parted: Micros | null; parent: number | null }
 
-interface Work { formed: boolean; known: Micros; done: boolean; counted: boolean; error?: string }
+interface Work { formed: boolean; known: Micros; done: boolean; error?: string }
 
 /** A fraction of real time. */
 type Speed = [number, number];
@@ -114,13 +127,15 @@ interface Frame {
   stage: Stage;
   /** What the text points at, as the lesson writes it. Tests look for it on the screen. */
   points: string[];
-  /** In a failover: the speed that holds until its next event, and when its next phase begins. */
-  pace: { speed: Speed; until: Micros; nextPhase: Micros } | null;
+  /** In a failover: the speed that holds until its next event. */
+  pace: { speed: Speed; until: Micros } | null;
   /** The node that gets a command which names none. */
   promptNode: NodeIndex;
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];
+  /** Whether the guide has a question of the scenario, or its answer. Playback pauses there. */
+  isQuestion: boolean;
   situation: "calm" | "stuck" | "";
   /** The name of the lesson about what has just happened. */
   lesson: string | null;
@@ -191,8 +206,36 @@ interface Stage {
   figures: Figure[];
   lens: SlotLens | null;
   timeline: TimeFigure | null;
+  list: ListFigure | null;
   transcript: Exchange[];
+  bar: RunBar;
+  /** A recording has the lists of some figures, such as "list events". */
+  [recorded: `list ${string}`]: ListFigure | undefined;
 }
+
+interface RunBar {
+  from: Micros;
+  to: Micros;
+  startLabel: string;
+  endLabel: string;
+  stretches: { from: Micros; to: Micros; ink: Ink }[];
+  marks: BarMark[];
+}
+interface BarMark { at: Micros; label: Phrase }
+
+interface ListFigure {
+  name: string;
+  note: Phrase;
+  headings: Span[][];
+  rows: ListRow[];
+  above: number;
+  below: number;
+  selected: number | null;
+  previous: number | null;
+  next: number | null;
+  caption: Span[];
+}
+interface ListRow { id: number; at: Micros | null; time: string; thread: "first" | "cause" | "passing" | "effect" | null; cells: Span[][] }
 
 interface PartTitle { name: string; note: Phrase }
 type Fill = "served" | "unserved" | "stale" | "unassigned" | "unknown";
@@ -255,7 +298,7 @@ interface TimeFigure {
   choice: [number, number] | null;
   gutter: number;
   width: number;
-  scaleNames: [string, string];
+  scaleName: string;
   phases: PhaseColumn[];
   ticks: { x: number; isTime: boolean; label: Span }[];
   lanes: Lane[];
@@ -267,7 +310,8 @@ interface TimeFigure {
 
 interface PhaseColumn { from: number; to: number; name: string; took: string; rule: string; trueFrom: number; trueTo: number; trueLabel: string; isCurrent: boolean; lit: boolean }
 interface Lane { name: [Span, Span]; spans: LaneSpan[]; lit: boolean }
-interface LaneSpan { from: number; to: number; label: Span; isSolid: boolean; line: { ink: Ink; isHeavy: boolean } }
+interface LaneSpan { from: number; to: number; label: string; meaning: string; tone: Tone }
+type Tone = "calm" | "active" | "doubt" | "harm" | { owner: Ink };
 
 interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: boolean }
 
@@ -320,6 +364,25 @@ interface Move {
 /** Where playback stops, how fast it gets there, and what happens then. */
 interface Goal { to: Micros; leastSpeed: number; speed?: Speed | null; then?: () => void }
 
+// ---- two runs, which src/learn/player/comparison/frame.rs documents ----------------------------------
+
+interface Comparison {
+  note: string;
+  now: Micros;
+  runs: ComparedRun[];
+  table: ResultTable | null;
+  caption: Span[];
+  bar: RunBar | null;
+  /** Where playback ends, unless the runs are sandboxes. */
+  stop: Micros | null;
+  /** How far the arrow keys move. */
+  step: Micros;
+  speed: Speed;
+}
+
+interface ComparedRun { name: Phrase; headline: Phrase; mapsName: string; maps: SlotMap[]; writes: LandedWrite[]; figure: TimeFigure }
+interface ResultTable { title: string; columns: string[]; rows: { name: Phrase; cells: Span[] }[] }
+
 // ---- scenarios and links -----------------------------------------------------------------------
 
 /** An entry of the list of scenarios. `section` is a section of the textbook. */
@@ -340,6 +403,14 @@ interface Link {
   t: Micros;
   as: string;
   node: string;
+  figure: string;
+  /** The settings of two runs. They are compared, unless `opened` is 1 or 2. */
+  sweep: string[];
+  opened?: number;
+  /** The line that compares the run with a change of its review. */
+  review: [Micros, string] | null;
+  /** The actions in the second of two compared runs. */
+  secondActions: [Micros, string][];
   lesson: boolean;
   stop?: number;
   /** The index of the value that the dial of a lesson is turned to. */
@@ -354,6 +425,9 @@ interface Link {
 interface Recording {
   info: Info;
   frames: Frame[];
+  moments?: Micros[];
+  /** The settings that were changed on the command line. */
+  set: string[];
   /** The text of the scenario, unless it is a built-in one. */
   text: string | null;
 }

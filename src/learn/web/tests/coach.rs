@@ -53,16 +53,6 @@ fn a_challenge_is_announced_once_and_stays_reached() {
 }
 
 #[test]
-fn a_challenge_is_noticed_while_writes_are_still_being_counted() {
-    let mut session = formed("cluster/sandbox");
-    enter(&mut session, SECOND, "kill n1");
-    while ask(&mut session, json!({"do": "work", "events": 20_000}))["done"] != true {}
-    let work = ask(&mut session, json!({"do": "work", "events": 15_000}));
-    assert_eq!(work["counted"], false);
-    assert_eq!(coach(&mut session, 12 * SECOND)["score"], json!([1, 6]));
-}
-
-#[test]
 fn the_sandbox_names_its_zones_only_for_their_challenge() {
     let mut session = formed("cluster/sandbox");
     let zone = |session: &mut Session| see(session, 0)["stage"]["shards"][0][0]["zone"].take();

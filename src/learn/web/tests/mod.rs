@@ -33,7 +33,7 @@ fn form(session: &mut Session) {
 
 /// Simulates the run to completion.
 fn finish(session: &mut Session) {
-    while ask(session, json!({"do": "work", "events": 20_000}))["counted"] != true {}
+    while ask(session, json!({"do": "work", "events": 20_000}))["done"] != true {}
 }
 
 /// Asks for a frame until it is finished, as the page does.
@@ -192,7 +192,8 @@ fn the_console_replies_and_explains_mistakes() {
     let said: Vec<&str> =
         said.as_array().into_iter().flatten().filter_map(|line| line[1].as_str()).collect();
     assert!(said.ends_with(&["n2> CLUSTER KEYSLOT foo", "(integer) 12182"]), "{said:?}");
-    assert_eq!(ask(&mut session, json!({"do": "line", "t": 0, "line": "slot foo"}))["slot"], 12182);
+    let slot = ask(&mut session, json!({"do": "line", "t": 0, "line": "slot foo"}));
+    assert!(slot["print"].to_string().contains("foo is in slot 12182"), "{slot}");
     assert_eq!(
         ask(&mut session, json!({"do": "line", "t": 0, "line": "go 12.5"}))["go"],
         12_500_000
