@@ -1,13 +1,12 @@
-//! The failovers that the stage and the chart draw.
+//! The failovers that the stage draws.
 //!
 //! The lanes follow a failover while it is under way. Once a replica has been promoted, its
 //! milestones come from `explain`, so that every screen and report has the same numbers. The
 //! outage that it explains comes from the [`Account`].
 
-use super::ink::Ink;
 use crate::analysis::explain::RunningPromotions;
 use engine::base::{Localized, SimTime, localized};
-use engine::service::{Account, Outage, Span};
+use engine::service::{Account, Outage};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::probe::lanes::{LaneFailover, Lanes};
@@ -82,16 +81,6 @@ pub(crate) fn absent_since(outage: &Outage, master: HostId, at: SimTime) -> SimT
     since
 }
 
-/// Returns the client's part, from the end of the outage to its first write to the new master.
-pub(crate) fn first_write(milestones: &Milestones, outage: Option<Span>) -> Option<PhaseTime> {
-    if outage.is_some_and(|span| !span.is_over) {
-        return None;
-    }
-    let from = milestones.promoted?.max(outage.map_or(SimTime::ZERO, |span| span.to));
-    let to = milestones.writable.filter(|&write| write > from)?;
-    Some(PhaseTime { phase: Phase::FirstWrite, from, to })
-}
-
 /// Returns the phases up to the promotion for a picture, which has no room for all names. The steps
 /// of a hand-over are drawn as one phase, and so are those of a sentinel after its election.
 pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
@@ -106,6 +95,9 @@ pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
             Phase::Unknown => Phase::Silence,
             phase => phase,
         };
+        // After SENTINEL FAILOVER, the sentinel makes itself the leader, and asks nobody.
+        let is_self_appointed = milestones.by_sentinels && milestones.is_manual;
+        let phase = if phase == Phase::Votes && is_self_appointed { Phase::Start } else { phase };
         match drawn.last_mut() {
             Some(last) if last.phase == phase => last.to = time.to,
             _ => drawn.push(PhaseTime { phase, ..time }),
@@ -118,16 +110,6 @@ pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
 pub(crate) fn label(phase: Phase, by_sentinels: bool) -> Localized {
     let is_hand_over = phase == Phase::Start && !by_sentinels;
     if is_hand_over { localized("hand-over", "交接") } else { phase.name() }
-}
-
-pub(crate) fn ink(phase: Phase) -> Ink {
-    match phase {
-        Phase::Silence | Phase::FailedAttempt => Ink::Bad,
-        Phase::Agreement => Ink::Warn,
-        Phase::ElectionDelay | Phase::Start => Ink::Paused,
-        Phase::Votes => Ink::Accent,
-        _ => Ink::Good,
-    }
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use ratatui::text::{Line, Span};
 
 use super::words::{Localized, localized};
 pub use crate::learn::player::ink::Ink;
+use crate::learn::player::stage::Tone;
 
 /// The terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,10 +90,6 @@ pub(super) fn prose(ink: Ink) -> Ink {
     if ink == Ink::Voice { Ink::Text } else { ink }
 }
 
-/// Glyphs for slot owners. Owner `i` gets glyph `i % 8` and, in the default palette, colour
-/// `i % 6`, giving 24 distinct combinations.
-pub const OWNER_GLYPHS: [char; 8] = ['■', '▤', '▦', '▥', '▧', '▨', '▩', '□'];
-
 /// A palette combined with the terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Theme {
@@ -160,6 +157,11 @@ const BARS: [Hue; 2] = [
     hue(tone(0x3A3F48, 237, Color::Reset), tone(0xDADEE4, 253, Color::Reset)),
     hue(tone(0x525860, 240, Color::Reset), tone(0xBFC5CE, 250, Color::Reset)),
 ];
+/// The grounds of bands: for a step of a failover, for doubt and for harm.
+const ACTIVE_BAND: Hue = hue(tone(0x343941, 237, Color::Reset), tone(0xDADEE4, 253, Color::Reset));
+const DOUBT_BAND: Hue = hue(tone(0x3E3318, 236, Color::Reset), tone(0xFCEFC7, 230, Color::Reset));
+const HARM_BAND: Hue = hue(tone(0x472922, 52, Color::Reset), tone(0xFDE3DA, 224, Color::Reset));
+const GROUNDS: [Hue; 6] = [PANEL, BARS[0], BARS[1], ACTIVE_BAND, DOUBT_BAND, HARM_BAND];
 const INKS: [Hue; 10] =
     [ORANGE, SKY, GREEN, YELLOW, VIOLET, VERMILLION, PURPLE, STRONG, MEDIUM, WEAK];
 
@@ -186,7 +188,7 @@ impl Background {
         for cell in &mut buffer.content {
             if self == Background::Light {
                 cell.fg = on_light(cell.fg, &INKS, depth);
-                cell.bg = on_light(cell.bg, &[PANEL, BARS[0], BARS[1]], depth);
+                cell.bg = on_light(cell.bg, &GROUNDS, depth);
             } else {
                 if cell.bg == Color::Reset {
                     cell.bg = PAINTED_GROUND.at(depth);
@@ -211,11 +213,6 @@ impl Theme {
 
     pub fn with(self, palette: Palette) -> Theme {
         Theme { palette, ..self }
-    }
-
-    /// Returns this theme switched to the next palette.
-    pub(crate) fn next(self) -> Theme {
-        self.with(Palette::ALL[(self.palette as usize + 1) % Palette::ALL.len()])
     }
 
     fn shows_colours(self) -> bool {
@@ -278,17 +275,21 @@ impl Theme {
         }
     }
 
-    /// Returns what turns a part of a bar into the part that has filled up.
-    pub(super) fn progress(self) -> Style {
+    /// Returns the style of a band in a lane. Its ground may be the terminal's own.
+    pub(super) fn band(self, tone: Tone) -> Style {
+        let ground = match tone {
+            Tone::Owner(ink) => return self.solid(ink).bold(),
+            Tone::Calm => PANEL,
+            Tone::Doubt if self.shows_hues() => DOUBT_BAND,
+            Tone::Harm if self.shows_hues() => HARM_BAND,
+            _ => ACTIVE_BAND,
+        };
+        let style = self.style(tone.ink()).not_underlined();
         match self.panel() {
-            Color::Reset => self.solid(Ink::Accent).underlined(),
-            _ => Style::new().fg(Color::Reset).bg(Color::Reset).reversed(),
+            Color::Reset => style,
+            _ if self.shows_hues() => style.not_bold().bg(ground.on_dark.at(self.depth)),
+            _ => style.bg(ground.on_dark.at(self.depth)),
         }
-    }
-
-    /// Returns the glyph that marks the slots owned by `node`.
-    pub(crate) fn owner_glyph(self, node: usize) -> char {
-        OWNER_GLYPHS[node % OWNER_GLYPHS.len()]
     }
 
     fn hue(self, hue: Hue) -> Style {
@@ -378,8 +379,11 @@ mod tests {
         let mut weak = Vec::new();
         for ink in inks.into_iter().chain((0..OWNERS.len()).map(Ink::Node)) {
             let on_panel = theme.style(ink).bg(theme.panel());
-            let mut buffer =
-                Buffer::with_lines([theme.line("x", ink), Line::styled("x", on_panel)]);
+            let tones = [Tone::Calm, Tone::Active, Tone::Doubt, Tone::Harm];
+            let band = tones.into_iter().find(|tone| tone.ink() == ink);
+            let in_band = band.map_or(on_panel, |tone| theme.band(tone));
+            let styles = [theme.style(ink), on_panel, in_band];
+            let mut buffer = Buffer::with_lines(styles.map(|style| Line::styled("x", style)));
             background.adapt(theme, &mut buffer);
             for cell in &buffer.content {
                 let fg = luminance(if cell.fg == Color::Reset { text } else { cell.fg });
@@ -422,17 +426,14 @@ mod tests {
             assert_eq!(Palette::of(p.name()), Some(p));
         }
         assert_eq!(Palette::of("pastel"), None);
-        let t = Theme::new(Depth::True);
-        assert_eq!(t.next().next().next(), t);
     }
 
     #[test]
-    fn neighbouring_owners_differ_in_colour_and_glyph() {
+    fn neighbouring_owners_differ_in_colour() {
         let t = Theme::new(Depth::Sixteen);
         for i in 0..5 {
             for j in i + 1..6 {
                 assert_ne!(t.style(Ink::Node(i)), t.style(Ink::Node(j)));
-                assert_ne!(t.owner_glyph(i), t.owner_glyph(j));
             }
             let t = t.with(Palette::Brightness);
             assert_ne!(t.style(Ink::Node(i)), t.style(Ink::Node(i + 1)));

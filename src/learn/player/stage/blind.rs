@@ -35,7 +35,7 @@ impl Scene<'_> {
                 .collect(),
             sentinels: sentinels.into_iter().map(actor).collect(),
             figures: cue.figures.clone(),
-            timeline: cue.has(&Pointer::Timeline).then(|| self.writes_figure(cue)),
+            timeline: cue.has(&Pointer::Timeline).then(|| self.recent_figure(cue)),
             transcript: self.transcript(cue, false),
             ..StageFrame::default()
         };

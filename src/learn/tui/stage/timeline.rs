@@ -1,14 +1,21 @@
-//! Draws a failover, or the writes: a title, the phases to scale and stretched, and the lanes.
+//! Draws a figure along time: a title, the phases or the ticks, and lanes of filled bands.
 
 use std::ops::Range;
 
 use ratatui::layout::Rect;
-use ratatui::style::{Color, Style};
+use ratatui::style::Color;
 
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::stage::{DURATION_WIDTH, Lane, LaneMessage, PhaseColumn, TimeFigure};
+use crate::learn::player::stage::{
+    DURATION_WIDTH, Lane, LaneMessage, PhaseColumn, TimeFigure, Tone,
+};
 use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
 use engine::base::{Lang, tr};
+
+/// The left edge of a band or a column.
+const EDGE: &str = "▏";
+/// The columns at the end of the title that are left for the tabs.
+const TAB_COLUMNS: u16 = 12;
 
 /// The rows of each part below the title. A part is either whole or absent.
 #[derive(Clone, Copy, Default)]
@@ -23,6 +30,8 @@ pub(super) struct TimeRows {
     /// Between the lanes, for the messages.
     gaps: u16,
     missing: u16,
+    /// Whether a lesson points at the bar. Otherwise it only gets a row that is left over.
+    is_bar_needed: bool,
 }
 
 impl TimeRows {
@@ -44,11 +53,17 @@ impl TimeRows {
         if are_lanes_lit {
             rows.lanes = grant(lanes);
         }
-        rows.bar = grant(has_phases);
         rows.durations = grant(is_crowded.into());
+        if figure.lit {
+            rows.bar = grant(has_phases);
+        }
         if !are_lanes_lit {
             rows.lanes = grant(lanes);
         }
+        if !figure.lit {
+            rows.bar = grant(has_phases);
+        }
+        rows.is_bar_needed = figure.lit;
         if rows.lanes > 0 {
             rows.gaps = grant(has_phases * lanes);
             rows.rules = grant(has_phases);
@@ -58,19 +73,21 @@ impl TimeRows {
     }
 
     pub fn total(self) -> u16 {
-        self.besides_lanes() + self.below_bar + self.rules + self.lanes + self.gaps
+        let spare_bar = if self.is_bar_needed { 0 } else { self.bar };
+        self.besides_lanes() + spare_bar + self.below_bar + self.rules + self.lanes + self.gaps
     }
 
     /// Returns the rows that a plain figure has in addition to its lanes.
     pub fn besides_lanes(self) -> u16 {
-        1 + self.bar + self.headings + self.durations + self.missing
+        let bar = if self.is_bar_needed { self.bar } else { 0 };
+        1 + bar + self.headings + self.durations + self.missing
     }
 
     /// Returns the rows without which the figure would not show what the lesson points at.
     pub fn pointed_at(figure: &TimeFigure, width: u16) -> u16 {
         let all = TimeRows::within(figure, width, u16::MAX);
         if figure.lanes.iter().any(|lane| lane.lit) {
-            all.besides_lanes() - all.bar + all.lanes.min(super::layout::LEAST_LANES)
+            all.besides_lanes() + all.lanes.min(super::layout::LEAST_LANES)
         } else if figure.lit || figure.phases.iter().any(|phase| phase.lit) {
             all.besides_lanes()
         } else {
@@ -80,7 +97,8 @@ impl TimeRows {
 }
 
 fn has_room_for_duration(phase: &PhaseColumn) -> bool {
-    columns(&phase.name) + 1 + DURATION_WIDTH < phase.to - phase.from
+    let took = columns(&phase.took).max(DURATION_WIDTH);
+    columns(&phase.name) + took + 3 <= phase.to - phase.from
 }
 
 fn missing_lines(figure: &TimeFigure, width: u16) -> Vec<String> {
@@ -96,18 +114,18 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
     draw_title(figure, lang, canvas, area);
     let mut y = area.y + 1;
     if rows.bar > 0 {
-        canvas.text(area.x, y, &figure.scale_names[0], Ink::Faint);
+        canvas.text(area.x, y, &figure.scale_name, Ink::Faint);
         draw_bar(figure, canvas, left, y);
         y += 1 + rows.below_bar;
     }
     if rows.headings > 0 {
-        canvas.text(area.x, y, &figure.scale_names[1], Ink::Faint);
         draw_headings(figure, rows, canvas, left, y);
-        y += 1 + rows.durations;
+        y += 1 + rows.durations + rows.rules;
     }
-    let body = Rect { y, height: rows.rules + rows.gaps + rows.lanes, ..area };
+    let body = Rect { y, height: rows.gaps + rows.lanes, ..area };
     let step = 1 + rows.gaps.min(1);
-    let lane_y = |lane: usize| body.y + rows.rules + step * (lane as u16 + 1) - 1;
+    let lane_y = |lane: usize| body.y + step * (lane as u16 + 1) - 1;
+    draw_now(figure, canvas, body);
     for (index, lane) in figure.lanes.iter().enumerate().take(rows.lanes.into()) {
         draw_lane(figure, lane, canvas, Rect { y: lane_y(index), ..area });
     }
@@ -118,15 +136,6 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
         }
         for message in &figure.messages {
             label_message(message, placed(message), canvas, left..area.right());
-        }
-    }
-    for (index, phase) in figure.phases.iter().enumerate() {
-        let column = Rect { x: left + phase.from, width: phase.to - phase.from, ..body };
-        if rows.rules > 0 {
-            canvas.text(column.x, body.y, &phase.rule, Ink::Faint);
-        }
-        if index % 2 == 0 {
-            canvas.shade(column);
         }
     }
     let missing = missing_lines(figure, area.width);
@@ -140,45 +149,42 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
     }
 }
 
-/// The choice among several failovers and the tally stand at the right end of the title.
+/// Draws only the lanes, one in each row of the area.
+pub(super) fn draw_lanes(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area: Rect) {
+    draw_now(figure, canvas, Rect { height: area.height.min(figure.lanes.len() as u16), ..area });
+    for (lane, row) in figure.lanes.iter().zip(area.rows()) {
+        draw_lane(figure, lane, canvas, row);
+    }
+}
+
+/// The choice among several failovers and the tally stand at the right, before the tabs.
 fn draw_title(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>, mut row: Rect) {
+    canvas.title(row, "", None, false);
+    row.width = row.width.saturating_sub(TAB_COLUMNS);
     if let Some((index, count)) = figure.choice {
-        let text = tr!(lang, " {} of {count}", " 第 {} 次，共 {count} 次", index + 1);
+        let text = tr!(lang, " {} of {count} ", " 第 {}/{count} 次 ", index + 1);
         row.width = row.width.saturating_sub(columns(&text) + 3);
-        let x = canvas.text(row.right() + 1, row.y, "^O", Ink::Accent);
+        let x = canvas.text(row.right(), row.y, " ^O", Ink::Accent);
         canvas.text(x, row.y, &text, Ink::Text);
     }
     if let Some(tally) = &figure.tally {
-        let room = row.width.saturating_sub(columns(&figure.name) + 2);
+        let room = row.width.saturating_sub(columns(&figure.name) + 3);
         let title = figure.title.as_ref().map_or(0, |title| columns(&title.forms[0]) + 1);
         let shortest = tally.forms.last().map(String::as_str).filter(|text| columns(text) <= room);
         if let Some(text) = fitting(tally, room.saturating_sub(title)).or(shortest) {
-            row.width -= columns(text) + 1;
+            row.width -= columns(text) + 2;
+            canvas.text(row.right(), row.y, &" ".repeat(usize::from(columns(text)) + 2), Ink::Text);
             canvas.label(row.right() + 1, row.y, text, tally.ink, figure.is_tally_lit);
         }
     }
+    canvas.text(row.x, row.y, &" ".repeat(row.width.into()), Ink::Text);
     canvas.title(row, &figure.name, figure.title.as_ref(), figure.lit);
-}
-
-/// Returns the style of a phase in the bar. Where columns have no shade, its heading has it, too.
-fn phase_style(phase: &PhaseColumn, index: usize, canvas: &StageCanvas<'_>) -> Style {
-    if phase.lit { canvas.theme.solid(Ink::Voice) } else { canvas.theme.bar(index) }
-}
-
-fn heading_style(phase: &PhaseColumn, index: usize, canvas: &StageCanvas<'_>) -> Style {
-    let ground = if index.is_multiple_of(2) { canvas.theme.panel() } else { Color::Reset };
-    if phase.took.is_empty() && !phase.lit {
-        canvas.theme.style(Ink::Faint).bg(ground)
-    } else if phase.lit || canvas.theme.panel() == Color::Reset {
-        phase_style(phase, index, canvas)
-    } else {
-        Style::new().bg(ground)
-    }
 }
 
 fn draw_bar(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, left: u16, y: u16) {
     for (index, phase) in figure.phases.iter().enumerate() {
-        let style = phase_style(phase, index, canvas);
+        let style =
+            if phase.lit { canvas.theme.solid(Ink::Voice) } else { canvas.theme.bar(index) };
         let area = Rect::new(left + phase.true_from, y, phase.true_to - phase.true_from, 1);
         canvas.fill(area, ' ', style);
         canvas.styled(area.x, y, &phase.true_label, style);
@@ -195,27 +201,32 @@ fn draw_headings(
     for tick in &figure.ticks {
         canvas.text(left + tick.x, y, &tick.label.text, tick.label.ink);
         if tick.is_time {
-            canvas.sign(left + tick.x, y, '╷', tick.label.ink);
+            canvas.text(left + tick.x, y, EDGE, tick.label.ink);
         }
     }
-    for (index, phase) in figure.phases.iter().enumerate() {
-        let style = heading_style(phase, index, canvas);
-        let area = Rect::new(left + phase.from, y, phase.to - phase.from, 1 + rows.durations);
-        canvas.fill(area, ' ', style);
-        let end = canvas.styled(area.x, y, &phase.name, style.bold());
+    for phase in &figure.phases {
+        let x = left + phase.from;
+        for y in y..=y + rows.durations + rows.rules {
+            canvas.text(x, y, EDGE, Ink::Faint);
+        }
+        let has_begun = !phase.took.is_empty();
+        let ink = if has_begun { Ink::Strong } else { Ink::Faint };
+        let end = canvas.label(x + 1, y, &phase.name, ink, phase.lit);
         if rows.durations > 0 {
-            canvas.styled(area.x, y + 1, &phase.took, style);
-        } else if end + 1 + columns(&phase.took) < area.right() {
-            canvas.styled(end + 1, y, &phase.took, style);
+            canvas.text(x + 1, y + 1, &phase.took, phase.took_ink);
+        } else if has_room_for_duration(phase) {
+            canvas.text(end + 1, y, &phase.took, phase.took_ink);
         }
-        // The present phase fills up like a progress bar.
-        if phase.is_current
-            && !phase.lit
-            && let Some(now) = figure.now
-        {
-            let passed = Rect { width: (now + 1).saturating_sub(phase.from), ..area };
-            canvas.buffer.set_style(passed.intersection(area), canvas.theme.progress());
+        if rows.rules > 0 {
+            canvas.text(x + 1, y + rows.durations + 1, &phase.rule, Ink::Faint);
         }
+    }
+}
+
+fn draw_now(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let Some(now) = figure.now.filter(|now| *now < figure.width) else { return };
+    for row in area.rows() {
+        canvas.text(area.x + figure.gutter + now, row.y, EDGE, Ink::Warn);
     }
 }
 
@@ -225,19 +236,21 @@ fn draw_lane(figure: &TimeFigure, lane: &Lane, canvas: &mut StageCanvas<'_>, row
     canvas.text(end + 1, row.y, &role.text, role.ink);
     let left = row.x + figure.gutter;
     for span in &lane.spans {
-        let (text, ink) = (&span.label.text, span.label.ink);
-        let mut x = left + span.from;
-        if span.is_solid {
-            x = canvas.styled(x, row.y, &format!("{text} "), canvas.theme.solid(ink).bold());
-        } else if !text.is_empty() {
-            x = canvas.styled(x, row.y, text, canvas.theme.style(ink).not_bold()) + 1;
-        }
-        let line = Rect::new(x, row.y, (left + span.to).saturating_sub(x), 1);
-        let style = canvas.theme.style(span.line.ink).not_underlined().not_bold();
-        if span.line.is_heavy {
-            canvas.fill(line, '━', style);
-        } else {
-            canvas.fill(line, '─', style.dim());
+        let style = canvas.theme.band(span.tone);
+        let x = left + span.from;
+        let is_solid = matches!(span.tone, Tone::Owner(_));
+        // Where bands have no ground, a line shows how long they last.
+        let has_ground = is_solid || canvas.theme.panel() != Color::Reset;
+        let filler = match span.tone {
+            _ if has_ground => ' ',
+            Tone::Harm => '━',
+            _ => '─',
+        };
+        canvas.fill(Rect::new(x, row.y, span.to - span.from, 1), filler, style);
+        canvas.styled(x, row.y, if is_solid { " " } else { EDGE }, style);
+        let end = canvas.styled(x + 1, row.y, &span.label, style);
+        if end < left + span.to && !span.label.is_empty() {
+            canvas.styled(end, row.y, " ", style);
         }
     }
     if lane.lit {

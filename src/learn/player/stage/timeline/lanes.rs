@@ -1,30 +1,36 @@
-//! Groups the hosts of a failover into lanes, and their marks into the entries of those lanes.
+//! Groups hosts into lanes, and turns their states into the bands of those lanes.
 
-use super::marks::{FAULT, FEW_VOTERS, Mark, VERDICT};
-use super::{LaneLine, Story};
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::history::{Histories, History};
+use super::marks::FEW_VOTERS;
+use super::parts::{columns, first_fitting};
+use super::state::{Activity, Fault, State};
+use super::{Band, FigureRoom, Lane, LaneSpan, Story, Tone, WIDE};
 use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Phrase, Scene, Span};
+use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
+use crate::learn::player::text::about;
+use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Localized, SimTime, localized, tr};
-use engine::trace::phase::Phase;
-use engine::world::probe::view::Process;
+use engine::service::MIN_OUTAGE;
 
-/// A lane keeps its first entries and its latest.
-const FIRST_ENTRIES: usize = 4;
-const LATEST_ENTRIES: usize = 6;
-/// With fewer lanes, a bystander gets none just for being first to mark the victim FAIL.
-const MANY_LANES: usize = 8;
 /// More hosts are counted instead of named.
 const MAX_NAMES: usize = 2;
 /// The most characters of a lane's name.
 const LONG_NAME: usize = 16;
+/// The columns for a name such as "n4 replica".
+const LEAST_GUTTER: u16 = 10;
+/// What stands between the parts of a label.
+pub(super) const AND: &str = " · ";
 
-/// The part that the hosts of a lane have in a failover, in the order of the lanes.
+/// The part that the hosts of a lane have, in the order of the lanes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Part {
     Victim,
-    /// A replica of another master that was first to suspect the victim, or to mark it FAIL.
-    Witness,
-    Voter,
+    /// Another master, or a sentinel. In a failover, these decide.
+    Master,
+    Sentinel,
+    /// The replica of another master, which has been promoted in time to vote.
     NewVoter,
     Replica,
     Client,
@@ -35,204 +41,350 @@ pub(super) struct LaneGroup {
     pub hosts: Vec<usize>,
 }
 
-/// Marks that a lane shows as one, at the time of the first.
-pub(super) struct Entry<'a> {
-    pub marks: Vec<&'a Mark>,
+/// The state of a lane: all faults of its nodes and their furthest activity, each with the nodes
+/// that it is true of.
+struct LaneState {
+    from: SimTime,
+    faults: BTreeMap<Fault, BTreeSet<usize>>,
+    activity: Option<(Activity, BTreeSet<usize>)>,
 }
 
-impl Entry<'_> {
-    pub fn first(&self) -> &Mark {
-        self.marks[0]
-    }
-}
-
-impl Story {
-    /// Returns the host whose mark begins a phase.
-    fn first_to_begin(&self, phase: Phase) -> Option<usize> {
-        self.marks.iter().find(|mark| mark.begins == Some(phase)).map(|mark| mark.host)
-    }
-
-    pub(super) fn entries(&self, group: &LaneGroup, now: SimTime) -> Vec<Entry<'_>> {
-        let mut entries: Vec<Entry<'_>> = Vec::new();
-        for mark in self.marks.iter().filter(|mark| group.hosts.contains(&mark.host)) {
-            let is_alike = |entry: &&mut Entry<'_>| entry.first().label == mark.label;
-            let is_new_host =
-                |entry: &&mut Entry<'_>| entry.marks.iter().all(|it| it.host != mark.host);
-            let shared = if mark.is_minor() && self.voters.len() > FEW_VOTERS {
-                entries.last_mut().filter(|entry| entry.first().is_minor())
-            } else {
-                entries.iter_mut().rfind(is_alike).filter(is_new_host)
-            };
-            match shared {
-                Some(entry) => entry.marks.push(mark),
-                None => entries.push(Entry { marks: vec![mark] }),
+impl LaneState {
+    fn of(from: SimTime, hosts: &[usize], histories: &[History]) -> LaneState {
+        let mut faults: BTreeMap<Fault, BTreeSet<usize>> = BTreeMap::new();
+        let mut activities: BTreeMap<Activity, BTreeSet<usize>> = BTreeMap::new();
+        for (&host, history) in hosts.iter().zip(histories) {
+            let Some((_, state)) = history.iter().rfind(|(at, _)| *at <= from) else { continue };
+            for fault in &state.faults {
+                faults.entry(fault.clone()).or_default().insert(host);
+            }
+            if let Some(activity) = state.activity {
+                activities.entry(activity).or_default().insert(host);
             }
         }
-        if entries.len() > FIRST_ENTRIES + LATEST_ENTRIES {
-            entries.retain(|entry| !entry.first().is_minor());
-        }
-        let past = entries.partition_point(|entry| entry.first().at <= now);
-        entries.truncate(past + FIRST_ENTRIES + LATEST_ENTRIES);
-        if past > FIRST_ENTRIES + LATEST_ENTRIES {
-            entries.drain(FIRST_ENTRIES..past - LATEST_ENTRIES);
-        }
-        entries
+        LaneState { from, faults, activity: activities.pop_last() }
+    }
+
+    fn activity(&self) -> Option<Activity> {
+        self.activity.as_ref().map(|(activity, _)| *activity)
     }
 }
 
 impl Scene<'_> {
-    /// Begins with a lane for each part, and gives hosts their own as long as there is room.
-    pub(super) fn lane_groups(&self, story: &Story, most: usize) -> Vec<LaneGroup> {
+    /// Returns a lane for each part in a failover. If they are too many, the voters have none.
+    pub(super) fn groups_by_part(&self, story: &Story, most: usize) -> Vec<LaneGroup> {
+        let voter = if self.is_cluster() { Part::Master } else { Part::Sentinel };
         let mut groups = vec![
             LaneGroup { part: Part::Victim, hosts: vec![story.attempt.victim] },
-            LaneGroup { part: Part::Voter, hosts: story.voters.clone() },
+            LaneGroup { part: voter, hosts: story.voters.clone() },
             LaneGroup { part: Part::Replica, hosts: story.replicas.clone() },
-            LaneGroup { part: Part::Client, hosts: self.writers() },
+            LaneGroup { part: Part::Client, hosts: self.lane_clients() },
         ];
         groups.retain(|group| !group.hosts.is_empty());
-        if !story.new_voters.is_empty() && groups.len() < most {
-            groups.push(LaneGroup { part: Part::NewVoter, hosts: story.new_voters.clone() });
+        if groups.len() > most {
+            groups.retain(|group| group.part != voter);
         }
-        for host in self.hosts_by_importance(story, most) {
-            if groups.len() >= most {
-                break;
-            }
-            match groups.iter_mut().find(|group| group.hosts.contains(&host)) {
-                Some(group) if group.hosts.len() == 1 => {}
-                Some(group) => {
-                    group.hosts.retain(|&other| other != host);
-                    let part = group.part;
-                    groups.push(LaneGroup { part, hosts: vec![host] });
-                }
-                None => groups.push(LaneGroup { part: Part::Witness, hosts: vec![host] }),
-            }
-        }
-        groups.sort_by_key(|group| (group.part, group.hosts.len() > 1, group.hosts[0]));
         groups
     }
 
-    fn hosts_by_importance(&self, story: &Story, lanes: usize) -> Vec<usize> {
-        let mut hosts = Vec::from_iter(story.first_to_begin(Phase::Agreement));
-        let requests = story
-            .marks
-            .iter()
-            .filter(|mark| mark.begins >= Some(Phase::Votes) || mark.is_promotion);
-        hosts.extend(requests.map(|mark| mark.host));
-        for few in [&story.voters, &story.replicas, &self.writers()] {
+    /// Begins with a lane for each part, and gives hosts their own as long as there is room.
+    pub(super) fn failover_groups(
+        &self,
+        story: &Story,
+        histories: &Histories<'_, '_>,
+        most: usize,
+    ) -> Vec<LaneGroup> {
+        let mut groups = self.groups_by_part(story, most.max(4));
+        if !story.new_voters.is_empty() && groups.len() < most {
+            groups.push(LaneGroup { part: Part::NewVoter, hosts: story.new_voters.clone() });
+        }
+        let nodes = story.voters.iter().chain(&story.replicas).copied();
+        let has_fault =
+            |&node: &usize| histories.of(node).iter().any(|(_, it)| !it.faults.is_empty());
+        let mut important = Vec::from_iter(nodes.filter(has_fault));
+        let deciding =
+            story.marks.iter().rev().filter(|mark| mark.activity >= Activity::AwaitsTurn);
+        important.extend(deciding.map(|mark| mark.host));
+        for few in [&story.voters, &story.replicas, &self.lane_clients()] {
             if few.len() <= FEW_VOTERS {
-                hosts.extend(few);
+                important.extend(few);
             }
         }
-        if lanes >= MANY_LANES {
-            hosts.extend(story.first_to_begin(Phase::ElectionDelay));
-        }
-        hosts
+        self.separate(groups, &important, histories, most)
     }
 
-    /// Returns the name of a lane, and its role.
-    pub(super) fn lane_name(&self, group: &LaneGroup, groups: &[LaneGroup]) -> [Span; 2] {
-        let is_early =
-            group.part == Part::NewVoter && !group.hosts.iter().any(|&it| self.is_master(it));
-        let part = if is_early { Part::Replica } else { group.part };
-        let [one, several] = self.roles_of(part).map(|role| role.get(self.lang));
-        let count = group.hosts.len();
-        let is_rest = groups.iter().filter(|other| other.part == group.part).count() > 1;
-        let (name, role) = match count {
-            1 => (self.names(&group.hosts), one),
-            ..=MAX_NAMES => (self.names(&group.hosts), ""),
-            _ if is_rest => (tr!(self.lang, "{count} other", "其余 {count} 个"), several),
-            _ => (tr!(self.lang, "{count}", "{count} 个"), several),
+    /// Returns lanes for the clients, and for the nodes to which something has happened. If there
+    /// are neither, all nodes get lanes.
+    pub(super) fn troubled_groups(
+        &self,
+        histories: &Histories<'_, '_>,
+        cue: &Cue,
+    ) -> Vec<LaneGroup> {
+        let clients = self.lane_clients();
+        let mut nodes = Vec::from_iter(self.node_hosts().filter(|&node| self.was_started(node)));
+        let is_troubled = |&node: &usize| {
+            let history = lasting(histories.of(node));
+            history.len() > 1 || history.iter().any(|(_, state)| is_unusual(state))
         };
-        let is_server = count == 1 && self.is_node(group.hosts[0]);
-        let ink = if is_server { self.colour(group.hosts[0]) } else { Ink::Text };
-        [Span::new(abridged(&name), ink), Span::new(role, Ink::Faint)]
+        let troubled = Vec::from_iter(nodes.iter().copied().filter(is_troubled));
+        if cue.is_blind {
+            nodes.clear();
+        } else if !troubled.is_empty() || !clients.is_empty() {
+            nodes = troubled;
+        }
+        let mut parts: BTreeMap<Part, Vec<usize>> = BTreeMap::new();
+        for &node in &nodes {
+            let part = match histories.first_master(node) {
+                Some(_) => Part::Replica,
+                None if self.is_sentinel(node) => Part::Sentinel,
+                None => Part::Master,
+            };
+            parts.entry(part).or_default().push(node);
+        }
+        if !clients.is_empty() {
+            parts.insert(Part::Client, clients.clone());
+        }
+        let mut groups =
+            Vec::from_iter(parts.into_iter().map(|(part, hosts)| LaneGroup { part, hosts }));
+        // A lesson that points at the writes compares its clients.
+        let least_for_clients = if cue.has(&Pointer::Writes) { clients.len() } else { 1 };
+        while groups.len() > 1 && groups.len() + least_for_clients > cue.room.lanes + 1 {
+            groups.remove(groups.len() - 2);
+        }
+        self.separate(groups, &[clients, nodes].concat(), histories, cue.room.lanes)
     }
 
-    /// Returns the role in the singular and in the plural.
-    fn roles_of(&self, part: Part) -> [Localized; 2] {
-        match part {
-            Part::Voter if !self.is_cluster() => {
-                [localized("sentinel", "哨兵"), localized("sentinels", "哨兵")]
+    /// Gives these hosts lanes of their own, in this order, as long as there is room. At first,
+    /// nodes with the same faults stay together.
+    fn separate(
+        &self,
+        mut groups: Vec<LaneGroup>,
+        hosts: &[usize],
+        histories: &Histories<'_, '_>,
+        most: usize,
+    ) -> Vec<LaneGroup> {
+        let mut faults: BTreeMap<usize, BTreeSet<Fault>> = BTreeMap::new();
+        for &node in hosts.iter().filter(|&&host| self.is_node(host)) {
+            let own =
+                || histories.of(node).into_iter().flat_map(|(_, state)| state.faults).collect();
+            faults.entry(node).or_insert_with(own);
+        }
+        faults.retain(|_, own| !own.is_empty());
+        let turns = hosts.iter().filter(|host| faults.contains_key(host) || !self.is_node(**host));
+        let together = turns.take_while(|_| !faults.is_empty()).map(|&host| (host, true));
+        for (host, with_alike) in together.chain(hosts.iter().map(|&host| (host, false))) {
+            let is_full = groups.len() >= most;
+            let Some(group) = groups.iter_mut().find(|it| !is_full && it.hosts.contains(&host))
+            else {
+                continue;
+            };
+            let is_alike = |other: &usize| {
+                *other == host || with_alike && faults.get(other) == faults.get(&host)
+            };
+            let (leaving, staying): (Vec<_>, Vec<_>) =
+                group.hosts.iter().partition(|it| is_alike(it));
+            if !staying.is_empty() {
+                group.hosts = staying;
+                let part = group.part;
+                groups.push(LaneGroup { part, hosts: leaving });
             }
-            Part::Victim | Part::Voter => {
+        }
+        groups.sort_by_key(|group| (group.part, group.hosts.len() > MAX_NAMES, group.hosts[0]));
+        groups
+    }
+
+    /// Returns the columns for the names of the lanes. They depend only on the plan.
+    pub(super) fn gutter(&self, room: FigureRoom) -> u16 {
+        let mut widest = LEAST_GUTTER;
+        for host in self.node_hosts().chain(self.client_hosts()) {
+            let name = columns(&abridged(self.name(host)));
+            let part = if self.is_node(host) && self.is_sentinel(host) {
+                Part::Sentinel
+            } else {
+                Part::Replica
+            };
+            let role = if self.is_node(host) { 1 + columns(self.role(part, 1)) } else { 0 };
+            widest = widest.max(name + role);
+        }
+        widest + if room.columns < WIDE { 1 } else { 2 }
+    }
+
+    pub(super) fn lane(
+        &self,
+        group: &LaneGroup,
+        groups: &[LaneGroup],
+        spans: Vec<LaneSpan>,
+        cue: &Cue,
+    ) -> Lane {
+        let room = self.gutter(cue.room) - 1;
+        let count = group.hosts.len();
+        let is_client = group.part == Part::Client;
+        let mut role = self.role(group.part, count).to_string();
+        let mut name = self.names(&group.hosts);
+        if count == 1 {
+            name = abridged(&name);
+            if is_client {
+                role = self.client_activity(&group.hosts);
+            }
+        } else if count > MAX_NAMES || columns(&name) > room {
+            name = tr!(self.lang, "{count}", "{count} 个");
+            let is_rest = groups.iter().filter(|other| other.part == group.part).count() > 1;
+            let others = tr!(self.lang, "others", "其他");
+            let roles = if is_rest { [others, role] } else { [role, others] };
+            role = first_fitting(roles, room.saturating_sub(columns(&name) + 1));
+        }
+        let role = first_fitting([role], room.saturating_sub(columns(&name) + 1));
+        let ink = if count == 1 && !is_client { self.colour(group.hosts[0]) } else { Ink::Text };
+        let name = [Span::new(name, ink), Span::new(role, Ink::Faint)];
+        Lane { name, spans, lit: is_client && cue.has(&Pointer::Writes) }
+    }
+
+    fn role(&self, part: Part, count: usize) -> &'static str {
+        let [one, several]: [Localized; 2] = match part {
+            Part::Sentinel => [localized("sentinel", "哨兵"), localized("sentinels", "哨兵")],
+            Part::Victim | Part::Master => {
                 [localized("master", "主节点"), localized("masters", "主节点")]
             }
-            Part::NewVoter => {
-                [localized("new master", "新主节点"), localized("new masters", "新主节点")]
-            }
-            Part::Witness | Part::Replica => {
+            Part::NewVoter | Part::Replica => {
                 [localized("replica", "从节点"), localized("replicas", "从节点")]
             }
             Part::Client => [localized("client", "客户端"), localized("clients", "客户端")],
-        }
-    }
-
-    /// Returns the state in which the nodes of a lane are before their first mark.
-    pub(super) fn opening(&self, story: &Story, group: &LaneGroup) -> (Phrase, LaneLine) {
-        let began = story.attempt.began;
-        let all = |test: &dyn Fn(usize) -> bool| group.hosts.iter().all(|&node| test(node));
-        let harm = |text: String| (Phrase::new(format!("✗ {text}"), Ink::Bad), LaneLine::HARM);
-        if all(&|node| !matches!(self.lanes.at(node, began).process, Process::Up | Process::Busy)) {
-            return harm(tr!(self.lang, "down", "宕机"));
-        }
-        if self.is_open(&story.attempt) && all(&|node| self.is_cut_off(node)) {
-            return harm(tr!(self.lang, "cut off", "被隔离"));
-        }
-        let victim = self.name(story.attempt.victim);
-        let is_planned = story.attempt.promotion.is_some_and(|it| it.milestones.is_planned());
-        let forms = match group.part {
-            _ if is_planned => Vec::new(),
-            Part::Victim | Part::NewVoter | Part::Client => Vec::new(),
-            Part::Replica => vec![tr!(self.lang, "copy of {victim}", "{victim} 的副本")],
-            Part::Voter | Part::Witness if group.hosts.len() > 1 => {
-                vec![
-                    tr!(self.lang, "wait for {victim}", "等待 {victim}"),
-                    tr!(self.lang, "wait", "等待"),
-                ]
-            }
-            Part::Voter | Part::Witness => {
-                vec![
-                    tr!(self.lang, "waits for {victim}", "等待 {victim}"),
-                    tr!(self.lang, "waits", "等待"),
-                ]
-            }
         };
-        (Phrase::of(forms, Ink::Faint), LaneLine::IDLE)
+        if count == 1 { one } else { several }.get(self.lang)
     }
 
-    /// Returns the forms of an entry's label, longest first, with the marks up to a time.
-    pub(super) fn entry_forms(
-        &self,
-        entry: &Entry<'_>,
-        is_shared: bool,
-        until: SimTime,
-    ) -> Vec<String> {
-        let marks = Vec::from_iter(entry.marks.iter().filter(|mark| mark.at <= until));
-        let Some(latest) = marks.last() else { return Vec::new() };
-        let mut forms = latest.label.forms.clone();
-        if is_shared {
-            let mut hosts = Vec::from_iter(marks.iter().map(|mark| mark.host));
-            hosts.dedup();
-            let count = hosts.len();
-            let who = match count {
-                ..=MAX_NAMES => self.names(&hosts),
-                _ => tr!(self.lang, "{count}", "{count} 个"),
+    /// Returns the bands of a lane. If nodes share it, a band begins when the first of them takes up
+    /// its activity, and names those that have done so by its end.
+    pub(super) fn node_bands(&self, nodes: &[usize], histories: &Histories<'_, '_>) -> Vec<Band> {
+        let own = Vec::from_iter(nodes.iter().map(|&node| lasting(histories.of(node))));
+        let times = BTreeSet::from_iter(own.iter().flatten().map(|(at, _)| *at));
+        let mut states: Vec<LaneState> = Vec::new();
+        for at in times {
+            let state = LaneState::of(at, nodes, &own);
+            let is_same = |last: &&mut LaneState| {
+                last.faults == state.faults && last.activity() == state.activity()
             };
-            if count > 1
-                && let Some(plural) = &latest.plural
-            {
-                forms = vec![plural.clone()];
+            match states.last_mut().filter(is_same) {
+                Some(last) if at <= self.now() => last.activity = state.activity,
+                Some(_) => {}
+                None => states.push(state),
             }
-            // Of a fault, a suspicion, a vote or a promotion, the sign says what it is.
-            let is_plain = latest.plural.is_some() && latest.sign != VERDICT
-                || latest.sign == FAULT
-                || latest.is_promotion;
-            let shortest = if is_plain { Some(&who) } else { latest.label.forms.last() };
-            let named = forms.iter().map(|form| format!("{who} {form}"));
-            forms = named.chain(shortest.cloned()).collect();
         }
-        forms.iter().map(|form| format!("{} {form}", latest.sign)).collect()
+        (0..states.len()).map(|index| self.band(&states, index, nodes.len())).collect()
     }
+
+    /// Names everything in the longer forms of the label, and only what is new in the shorter ones.
+    fn band(&self, states: &[LaneState], index: usize, lane_size: usize) -> Band {
+        let state = &states[index];
+        // The first state of a failover is that before its fault, and is mostly hidden.
+        let previous =
+            states[..index].last().filter(|it| it.from + MIN_OUTAGE <= state.from || index > 1);
+        let with_subject = |forms: Vec<String>, hosts: &BTreeSet<usize>| {
+            let subject = match hosts.len() {
+                count if count == lane_size => return forms,
+                ..=MAX_NAMES => self.names(&Vec::from_iter(hosts.iter().copied())),
+                count => tr!(self.lang, "{count}", "{count} 个"),
+            };
+            forms.iter().map(|form| format!("{subject} {form}")).collect()
+        };
+        let mut parts = Vec::new();
+        let mut news = None;
+        for (fault, hosts) in &state.faults {
+            if previous.is_none_or(|previous| previous.faults.get(fault) != Some(hosts)) {
+                news.get_or_insert(parts.len());
+            }
+            parts.push((with_subject(self.fault_forms(fault), hosts), fault.tone()));
+        }
+        if let Some((activity, hosts)) = &state.activity {
+            let own = self.activity_forms(*activity, hosts.len() > 1);
+            let mut forms = with_subject(own.clone(), hosts);
+            let tone = self.activity_tone(*activity, hosts.first().copied().unwrap_or_default());
+            // Voters take the same steps, so it does not matter much which of them was first.
+            if matches!(
+                activity,
+                Activity::Suspects(_) | Activity::Condemns(_) | Activity::Voted(_)
+            ) {
+                forms.extend(own.last().cloned());
+            }
+            if previous.is_some_and(|it| it.activity() != Some(*activity)) && tone != Tone::Calm {
+                news.get_or_insert(parts.len());
+            }
+            parts.push((forms, tone));
+        }
+        let (newest, mut tone) =
+            parts.get(news.unwrap_or(0)).cloned().unwrap_or((Vec::new(), Tone::Calm));
+        if !tone.is_notable() {
+            tone = parts.iter().map(|(_, it)| *it).max_by_key(|it| it.weight()).unwrap_or(tone);
+        }
+        if let Some((_, owner @ Tone::Owner(_))) = parts.last() {
+            tone = *owner;
+        }
+        let mut forms = Vec::new();
+        if parts.len() > 1 {
+            let longest = parts.iter().filter_map(|(forms, _)| forms.first().map(String::as_str));
+            let shortest = parts.iter().filter_map(|(forms, _)| forms.last().map(String::as_str));
+            forms.extend([Vec::from_iter(longest).join(AND), Vec::from_iter(shortest).join(AND)]);
+        } else if let Some(next) = states.get(index + 1).filter(|next| next.from <= self.now())
+            && index > 0
+            && state.faults.keys().any(|it| it.halts() && !next.faults.contains_key(it))
+            && let Some(word) = newest.first()
+        {
+            let length = about(next.from.since(state.from));
+            forms.push(tr!(self.lang, "{word} for {length}", "{word} {length}"));
+        }
+        for form in newest {
+            if forms.last().is_none_or(|longer| columns(&form) < columns(longer)) {
+                forms.push(form);
+            }
+        }
+        Band { from: state.from, label: Phrase::of(forms, tone.ink()), tone }
+    }
+
+    /// Adds to the bands of clients that their own network is at fault.
+    pub(super) fn with_network_faults(
+        &self,
+        mut bands: Vec<Band>,
+        clients: &[usize],
+        histories: &Histories<'_, '_>,
+        until: SimTime,
+    ) -> Vec<Band> {
+        for index in 0..bands.len() {
+            let end = bands.get(index + 1).map_or(until, |next| next.from);
+            let band = &mut bands[index];
+            let Some(network) = histories.network_at(SimTime(band.from.0.midpoint(end.0))) else {
+                continue;
+            };
+            let hit = clients.iter().find_map(|&it| Some((it, network.faults_of(it).first()?)));
+            let Some((client, fault)) = hit else { continue };
+            let mut word = self.fault_forms(fault).pop().unwrap_or_default();
+            if clients.iter().any(|&other| !network.faults_of(other).contains(fault)) {
+                word = format!("{} {word}", self.name(client));
+            }
+            let longer = band.label.forms.iter().map(|form| format!("{word}{AND}{form}"));
+            band.label.forms = longer.chain(band.label.forms.iter().cloned()).collect();
+        }
+        bands
+    }
+}
+
+/// Leaves out the steps of a start that took no noticeable time.
+fn lasting(history: History) -> History {
+    let mut lasting = History::new();
+    let mut states = history.into_iter().peekable();
+    while let Some((at, state)) = states.next() {
+        let is_brief = states.peek().is_some_and(|(next, _)| *next < at + MIN_OUTAGE);
+        let is_noise = is_brief && state.is_transitional() && !lasting.is_empty();
+        if !is_noise && lasting.last().is_none_or(|(_, last)| *last != state) {
+            lasting.push((at, state));
+        }
+    }
+    lasting
+}
+
+fn is_unusual(state: &State) -> bool {
+    let is_refusing =
+        matches!(state.activity, Some(Activity::RefusesWrites(_) | Activity::MasterToo));
+    is_refusing || !state.faults.is_empty()
 }
 
 /// Leaves out the middle of a long name, because similar names often differ at their ends.

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Tone;
 use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Phrase, Span};
 use crate::support::report::wrap::width;
@@ -20,13 +21,13 @@ impl Default for FigureRoom {
     }
 }
 
-/// A failover with a column for each phase, or the writes on a true scale.
+/// A failover with a column for each phase, or a stretch of the run on a true scale.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct TimeFigure {
     pub name: String,
     pub title: Option<Phrase>,
-    /// The count that decides the present phase, or else the number of lost writes.
+    /// The count that decides the present phase.
     pub tally: Option<Phrase>,
     pub is_tally_lit: bool,
     /// If the run has had several failovers, the index of this one and their number.
@@ -34,15 +35,15 @@ pub(crate) struct TimeFigure {
     /// The columns for the names of the lanes, and for everything to their right.
     pub gutter: u16,
     pub width: u16,
-    /// What the bar and the headings of the phases are called in the gutter.
-    pub scale_names: [String; 2],
-    /// Empty in the figure of the writes.
+    /// What the bar of true proportions is called in the gutter.
+    pub scale_name: String,
+    /// Empty in a figure to scale.
     pub phases: Vec<PhaseColumn>,
     /// Times and faults. Empty in the figure of a failover.
     pub ticks: Vec<Tick>,
     pub lanes: Vec<Lane>,
     pub messages: Vec<LaneMessage>,
-    /// `None` once the failover is over.
+    /// The column of the present. `None` once the failover is over.
     pub now: Option<u16>,
     /// Why the failover does not come.
     pub missing: Option<String>,
@@ -54,17 +55,17 @@ pub(crate) struct TimeFigure {
 pub(crate) struct PhaseColumn {
     pub from: u16,
     pub to: u16,
-    /// With its number, such as "1 silence".
     pub name: String,
     /// The duration so far. Empty if the phase has not begun.
+    /// For "afterwards", it may be the number of lost writes.
     pub took: String,
+    pub took_ink: Ink,
     /// What ends the phase, if that fits. Otherwise empty.
     pub rule: String,
-    /// Its columns and its label in the bar that has the true proportions.
+    /// Its columns and its label in the bar of true proportions. "Afterwards" has none.
     pub true_from: u16,
     pub true_to: u16,
     pub true_label: String,
-    pub is_current: bool,
     pub lit: bool,
 }
 
@@ -86,26 +87,17 @@ pub(crate) struct Lane {
     pub lit: bool,
 }
 
-/// An event, and the line that follows it.
+/// A filled band. Its first column has an edge, and its label follows that.
 #[derive(Clone, Debug, Serialize)]
-#[serde(rename_all = "camelCase")]
 pub(crate) struct LaneSpan {
     pub from: u16,
-    /// The end of the line. The label may go beyond it, but never reaches the next span.
+    /// The label of the band that is still growing may go beyond this.
     pub to: u16,
-    pub label: Span,
-    /// Whether the label is drawn like the card of a master.
-    pub is_solid: bool,
-    pub line: LaneLine,
-}
-
-/// The state of a host between two events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct LaneLine {
-    pub ink: Ink,
-    /// Whether the host itself is harmed.
-    pub is_heavy: bool,
+    /// Empty if not even its shortest form fits.
+    pub label: String,
+    /// The longest form of the label.
+    pub meaning: String,
+    pub tone: Tone,
 }
 
 /// A message that has arrived. Its ends are indices of lanes.
@@ -115,15 +107,6 @@ pub(crate) struct LaneMessage {
     pub from: usize,
     pub to: usize,
     pub label: Span,
-}
-
-impl LaneLine {
-    pub const IDLE: LaneLine = LaneLine::thin(Ink::Faint);
-    pub const HARM: LaneLine = LaneLine { ink: Ink::Bad, is_heavy: true };
-
-    pub const fn thin(ink: Ink) -> LaneLine {
-        LaneLine { ink, is_heavy: false }
-    }
 }
 
 impl TimeFigure {

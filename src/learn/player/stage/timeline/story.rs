@@ -2,23 +2,23 @@
 
 use std::borrow::Cow;
 
-use super::marks::{Mark, Message, WAIT};
-use crate::learn::player::failovers::{self, drawn_phases, outage_of};
+use super::history::Histories;
+use super::marks::{Mark, Message};
+use super::state::Activity;
+use crate::learn::player::failovers::{drawn_phases, outage_of};
 use crate::learn::player::stage::pace::FIRST_WRITE_FORESEEN;
 use crate::learn::player::stage::{Cue, Scene, successor};
-use engine::base::{Dur, Id, Localized, SimTime, localized};
+use engine::base::{Dur, Id, SimTime};
 use engine::service::{MIN_OUTAGE, Span};
 use engine::trace::HostId;
 use engine::trace::phase::{Milestones, Phase};
-use engine::world::probe::view::Role;
+use engine::world::probe::lanes::LaneFailover;
 
 /// The phases of an automatic failover whose first election succeeds.
 const CLUSTER_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 const SENTINEL_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::Votes, Phase::Promotion];
-/// The part of an outage that follows the promotion, or in which a failover has stalled.
-const STILL_DOWN: Localized = localized("still down", "仍不可用");
 
 /// A master that has been replaced, or would have to be.
 #[derive(Clone, Copy)]
@@ -39,10 +39,17 @@ pub(in crate::learn::player::stage) struct Promotion {
 /// A column of the figure. Its ends may lie ahead, and are `None` if they are not known.
 #[derive(Clone, Copy)]
 pub(super) struct Step {
-    /// `None` for [`STILL_DOWN`].
-    pub phase: Option<Phase>,
+    pub kind: StepKind,
     pub from: Option<SimTime>,
     pub to: Option<SimTime>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum StepKind {
+    Phase(Phase),
+    /// The part of an outage that follows the promotion, or in which a failover has stalled.
+    StillDown,
+    Afterwards,
 }
 
 /// One failover, with what is known of its future.
@@ -66,6 +73,11 @@ pub(in crate::learn::player::stage) struct Story {
 }
 
 impl Attempt {
+    /// Returns the last moment before it. A fault or TAKEOVER changes states in its first instant.
+    pub(super) fn eve(self) -> SimTime {
+        SimTime(self.began.0.saturating_sub(1))
+    }
+
     /// A replica that takes over while it is cut off has not failed as a master.
     fn has_promoted(self, node: usize, since: SimTime) -> bool {
         self.promotion.is_some_and(|promotion| promotion.winner == node && promotion.at > since)
@@ -74,11 +86,7 @@ impl Attempt {
 
 impl Step {
     fn new(phase: Phase, from: Option<SimTime>, to: Option<SimTime>) -> Step {
-        Step { phase: Some(phase), from, to }
-    }
-
-    pub fn name(self, by_sentinels: bool) -> Localized {
-        self.phase.map_or(STILL_DOWN, |phase| failovers::label(phase, by_sentinels))
+        Step { kind: StepKind::Phase(phase), from, to }
     }
 
     /// Returns `None` if the step has not begun.
@@ -95,8 +103,12 @@ impl Step {
 impl Story {
     /// Whether a node may vote or take over, or gives the verdict.
     pub fn involves(&self, node: usize) -> bool {
+        self.has_part(node) && node != self.attempt.victim || self.judge == Some(node)
+    }
+
+    pub(super) fn has_part(&self, node: usize) -> bool {
         [&self.voters, &self.new_voters, &self.replicas].iter().any(|it| it.contains(&node))
-            || self.judge == Some(node)
+            || node == self.attempt.victim
     }
 
     /// Returns `None` if the end is not known.
@@ -127,21 +139,28 @@ impl Scene<'_> {
     }
 
     fn successful_attempts(&self) -> Vec<Attempt> {
-        let horizon = self.horizon();
-        let mut attempts = Vec::new();
-        for known in &self.lanes.failovers {
-            let Some((winner, at)) = known.winner.zip(known.milestones.promoted) else { continue };
-            let [victim, winner] = [known.victim, winner].map(HostId::index);
-            let milestones = known.milestones;
-            let began = milestones.outage_start().or(milestones.suspected).unwrap_or(at);
-            // A command that is yet to come must not show in the phases.
-            let has_begun = milestones.began.unwrap_or(began) <= self.now();
-            if at <= horizon && has_begun && self.is_node(victim) && self.is_node(winner) {
-                let promotion = Some(Promotion { winner, at, milestones });
-                attempts.push(Attempt { victim, began, promotion });
-            }
-        }
-        attempts
+        let is_in_sight = |attempt: &Attempt| {
+            attempt.promotion.is_some_and(|promotion| {
+                // A command that is yet to come must not show in the phases.
+                let began = promotion.milestones.began.unwrap_or(attempt.began);
+                began <= self.now() && promotion.at <= self.horizon()
+            })
+        };
+        let known = self.lanes.failovers.iter();
+        known.filter_map(|it| self.successful_attempt(it)).filter(is_in_sight).collect()
+    }
+
+    pub(super) fn successful_attempt(&self, known: &LaneFailover) -> Option<Attempt> {
+        let milestones = known.milestones;
+        let at = milestones.promoted?;
+        let [victim, winner] = [known.victim, known.winner?].map(HostId::index);
+        let began = milestones.outage_start().or(milestones.suspected).unwrap_or(at);
+        let promotion = Some(Promotion { winner, at, milestones });
+        (self.is_node(victim) && self.is_node(winner)).then_some(Attempt {
+            victim,
+            began,
+            promotion,
+        })
     }
 
     pub(in crate::learn::player::stage) fn is_open(&self, attempt: &Attempt) -> bool {
@@ -190,8 +209,7 @@ impl Scene<'_> {
         match attempt.promotion {
             Some(promotion) => {
                 self.add_explained_steps(&mut story, promotion);
-                let until = story.end().unwrap_or(self.now());
-                self.add_marks(&mut story, until);
+                self.add_marks(&mut story, promotion.at);
             }
             None => {
                 self.add_marks(&mut story, self.horizon());
@@ -201,25 +219,20 @@ impl Scene<'_> {
         story
     }
 
-    fn voters_of(&self, Attempt { victim, began, .. }: Attempt) -> Vec<usize> {
-        let has_vote = |node: usize| {
-            let is_master = self.lanes.at(node, began).role == Role::Master;
-            let owns_slots = self.shard_of(node).is_some() && self.is_cluster();
-            self.is_sentinel(node)
-                || is_master && owns_slots && successor(self.lanes, node, began).is_none()
+    fn voters_of(&self, attempt: Attempt) -> Vec<usize> {
+        let voters = self.world.voters_at(attempt.eve().max(self.formed_at()));
+        let is_in_office = |&node: &usize| {
+            node != attempt.victim && successor(self.lanes, node, attempt.began).is_none()
         };
-        self.node_hosts().filter(|&node| node != victim && has_vote(node)).collect()
+        voters.into_iter().map(HostId::index).filter(is_in_office).collect()
     }
 
-    fn replicas_of(&self, Attempt { victim, began, promotion }: Attempt) -> Vec<usize> {
-        let winner = promotion.map(|promotion| promotion.winner);
-        let shard = self.shard_of(victim).map_or(&[][..], |shard| &shard.nodes);
-        // Later failovers reverse the roles, and TAKEOVER does so in its first instant.
-        let before = SimTime(began.0.saturating_sub(1));
-        let is_replica = |node: usize| {
-            shard.contains(&node) && self.lanes.at(node, before).role == Role::Replica
-        };
-        let others = self.node_hosts().filter(|&node| node != victim);
+    fn replicas_of(&self, attempt: Attempt) -> Vec<usize> {
+        let winner = attempt.promotion.map(|promotion| promotion.winner);
+        let eve = attempt.eve().max(self.formed_at());
+        let histories = Histories::new(self, None, eve..=eve);
+        let is_replica = |node: usize| histories.first_master(node) == Some(attempt.victim);
+        let others = self.node_hosts().filter(|&node| node != attempt.victim);
         others.filter(|&node| winner == Some(node) || is_replica(node)).collect()
     }
 
@@ -241,7 +254,7 @@ impl Scene<'_> {
             served = served.max(outage.to);
             if served >= promotion.at + MIN_OUTAGE {
                 let to = outage.is_over.then_some(served);
-                story.steps.push(Step { phase: None, from: Some(promotion.at), to });
+                story.steps.push(Step { kind: StepKind::StillDown, from: Some(promotion.at), to });
             }
         }
         if story.end().is_none() {
@@ -263,8 +276,10 @@ impl Scene<'_> {
         let mut steps = vec![Step::new(Phase::Silence, Some(story.attempt.began), None)];
         let mut latest = 0;
         for phase in &phases[1..] {
-            let is_start =
-                |mark: &&Mark| mark.begins == Some(*phase) && Some(mark.at) >= steps[latest].from;
+            let is_start = |mark: &&Mark| {
+                self.phase_begun_by(mark.activity) == Some(*phase)
+                    && Some(mark.at) >= steps[latest].from
+            };
             let from = story.marks.iter().find(is_start).map(|mark| mark.at);
             if from.is_some() {
                 // A phase that has been skipped has no column.
@@ -276,15 +291,24 @@ impl Scene<'_> {
         }
         let current = steps[latest];
         let mut since = story.marks.iter().filter(|mark| Some(mark.at) >= current.from);
-        let has_candidate =
-            since.clone().any(|mark| story.replicas.contains(&mark.host) && mark.sign == WAIT);
-        if let Some(defeat) = since.find(|mark| mark.is_defeat()) {
+        let has_candidate = since.clone().any(|mark| mark.activity == Activity::AwaitsTurn);
+        if let Some(defeat) = since.find(|mark| matches!(mark.activity, Activity::GaveUp(_))) {
             steps.truncate(latest + 1);
             steps[latest].to = Some(defeat.at);
-            steps.push(Step { phase: None, from: Some(defeat.at), to: None });
-        } else if current.phase == Some(Phase::ElectionDelay) && !has_candidate {
-            steps[latest].phase = None;
+            steps.push(Step { kind: StepKind::StillDown, from: Some(defeat.at), to: None });
+        } else if current.kind == StepKind::Phase(Phase::ElectionDelay) && !has_candidate {
+            steps[latest].kind = StepKind::StillDown;
         }
         steps
+    }
+
+    fn phase_begun_by(&self, activity: Activity) -> Option<Phase> {
+        match activity {
+            Activity::Suspects(_) => Some(Phase::Agreement),
+            Activity::Condemns(_) if self.is_cluster() => Some(Phase::ElectionDelay),
+            Activity::Condemns(_) | Activity::Asks => Some(Phase::Votes),
+            Activity::Leads => Some(Phase::Promotion),
+            _ => None,
+        }
     }
 }

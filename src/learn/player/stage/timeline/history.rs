@@ -1,0 +1,366 @@
+//! The states of a node over time, from the trace and from the world's records of its past.
+
+use std::ops::RangeInclusive;
+
+use super::Story;
+use super::network::Network;
+use super::state::{Activity, Fault, Start, State};
+use crate::learn::player::stage::Scene;
+use engine::base::{Dur, Id, SimTime};
+use engine::redis::Addr;
+use engine::redis::registry::ClaimId;
+use engine::trace::sentinel::Kind;
+use engine::trace::{Fact, HostId};
+use engine::world::journal::FaultKind;
+use engine::world::probe::stances::{Answer, Role, Stance};
+
+/// Each state of a node, with the time at which it begins.
+pub(super) type History = Vec<(SimTime, State)>;
+
+/// Reads the histories of nodes in one stretch of time.
+pub(super) struct Histories<'a, 's> {
+    scene: &'a Scene<'s>,
+    story: Option<&'a Story>,
+    time: RangeInclusive<SimTime>,
+    networks: Vec<Network<'a>>,
+    /// The history of the story's victim.
+    victim: History,
+}
+
+/// Something that can change a node's state.
+enum Input<'a> {
+    Fact(&'a Fact),
+    Stance(&'a Stance),
+    Network(&'a Network<'a>),
+    Mark(Activity),
+    Wiped,
+    /// Whether a failover has put another node in its place.
+    Replaced(bool),
+    Victim(&'a State),
+    FailoverBegins,
+    FailoverEnds,
+    /// Only time has passed.
+    Tick,
+}
+
+/// What is known of a node after some of its inputs.
+#[derive(Default)]
+struct NodeReader<'a> {
+    /// `None` while the process runs.
+    down: Option<Fault>,
+    killed_at: Option<SimTime>,
+    next_start: Option<Start>,
+    is_frozen: bool,
+    /// The faults of its machine and its process, except for those above.
+    faults: Vec<Fault>,
+    stance: Option<&'a Stance>,
+    network: Option<&'a Network<'a>>,
+    /// `None` unless it is a replica.
+    master: Option<usize>,
+    /// Whether it was a master before the stretch of time, and whether it has become one in it.
+    was_master: bool,
+    is_promoted: bool,
+    is_replaced: bool,
+    /// Whether the failover is under way, and what the node has done in it.
+    is_involved: bool,
+    opinion: Option<Activity>,
+    step: Option<Activity>,
+    victim: Option<&'a State>,
+}
+
+impl<'a, 's> Histories<'a, 's> {
+    /// Beyond the present, a history has only what the trace shows.
+    pub fn new(
+        scene: &'a Scene<'s>,
+        story: Option<&'a Story>,
+        time: RangeInclusive<SimTime>,
+    ) -> Histories<'a, 's> {
+        let networks = scene.networks(*time.start());
+        let mut histories = Histories { scene, story, time, networks, victim: Vec::new() };
+        if let Some(story) = story {
+            histories.victim = histories.of(story.attempt.victim);
+        }
+        histories
+    }
+
+    pub fn network_at(&self, time: SimTime) -> Option<&Network<'a>> {
+        self.networks.iter().rfind(|network| network.from <= time)
+    }
+
+    pub fn of(&self, node: usize) -> History {
+        let from = *self.time.start();
+        let inputs = self.inputs(node);
+        let mut reader = NodeReader { down: Some(Fault::NotStarted), ..NodeReader::default() };
+        let mut history = History::new();
+        for instant in inputs.chunk_by(|(a, _), (b, _)| a == b) {
+            let (at, _) = instant[0];
+            for (_, input) in instant {
+                reader.read(self.scene, at, input);
+            }
+            if at <= from {
+                reader.was_master = reader.master.is_none();
+                reader.is_promoted = false;
+            }
+            if at >= from {
+                let state = self.state(node, &reader, at);
+                if history.last().is_none_or(|(_, last)| *last != state) {
+                    history.push((at, state));
+                }
+            }
+        }
+        history
+    }
+
+    /// Returns the master that a node followed at the beginning or, if it was down, before that.
+    pub fn first_master(&self, node: usize) -> Option<usize> {
+        let inputs = self.inputs(node);
+        let mut reader = NodeReader::default();
+        for (at, input) in inputs.iter().take_while(|(at, _)| at <= self.time.start()) {
+            reader.read(self.scene, *at, input);
+        }
+        reader.master
+    }
+
+    /// Returns the inputs of a node from the start of the run, in chronological order.
+    fn inputs(&self, node: usize) -> Vec<(SimTime, Input<'_>)> {
+        let world = self.scene.world;
+        let host = HostId::new(node);
+        let mut inputs = vec![(*self.time.start(), Input::Tick)];
+        for entry in world.journal.entries.iter().filter(|entry| entry.node == Some(host)) {
+            if entry.kind == FaultKind::EmptyDisk {
+                inputs.push((entry.from, Input::Wiped));
+            }
+        }
+        let record = self.scene.timeline.record();
+        let changes = self.scene.lanes.lanes[node].changes.iter();
+        let events = changes.filter_map(|id| record.get(id.index()));
+        inputs.extend(events.map(|event| (event.at, Input::Fact(&event.fact))));
+        for (at, stance) in world.stances.since(host, SimTime::ZERO) {
+            inputs.push((at, Input::Stance(stance)));
+            inputs.push((stance.busy_until.max(at), Input::Tick));
+            inputs.extend(pause_end(stance).map(|end| (end.max(at), Input::Tick)));
+        }
+        inputs.extend(self.networks.iter().map(|it| (it.from, Input::Network(it))));
+        for failover in self.scene.lanes.failovers.iter().filter(|it| it.victim == host) {
+            let Some((winner, at)) = failover.winner.zip(failover.milestones.promoted) else {
+                continue;
+            };
+            inputs.push((at, Input::Replaced(true)));
+            let follows = Role::Replica { master: Some(host) };
+            let undone = world.stances.since(winner, at).find(|(_, it)| it.role == follows);
+            inputs.extend(undone.map(|(at, _)| (at, Input::Replaced(false))));
+        }
+        if let Some(story) = self.story {
+            inputs.push((story.attempt.began, Input::FailoverBegins));
+            let marks = story.marks.iter().filter(|mark| mark.host == node);
+            inputs.extend(marks.map(|mark| (mark.at, Input::Mark(mark.activity))));
+            inputs.extend(story.attempt.promotion.map(|it| (it.at, Input::FailoverEnds)));
+            inputs.extend(self.victim.iter().map(|(at, state)| (*at, Input::Victim(state))));
+        }
+        inputs.retain(|(at, _)| at <= self.time.end());
+        inputs.sort_by_key(|(at, _)| *at);
+        inputs
+    }
+
+    fn state(&self, node: usize, reader: &NodeReader<'_>, at: SimTime) -> State {
+        let mut faults = Vec::from_iter(reader.halt(at));
+        let is_halted = !faults.is_empty();
+        faults.extend(reader.network.iter().flat_map(|it| it.faults_of(node)).cloned());
+        faults.extend(reader.faults.iter().cloned());
+        faults.sort();
+        let activity = self.activity(node, reader, at);
+        let is_shown = faults.is_empty() || !is_halted && !activity.is_idle();
+        State { faults, activity: is_shown.then_some(activity) }
+    }
+
+    fn activity(&self, node: usize, reader: &NodeReader<'_>, at: SimTime) -> Activity {
+        if let Some(step) = reader.step {
+            return step;
+        }
+        if let Some(master) = reader.master {
+            let in_role = if reader.was_master { Activity::Demoted } else { Activity::Copies };
+            return in_role(master);
+        }
+        let is_voter = self.story.is_some_and(|story| story.voters.contains(&node));
+        if let Some(story) = self.story.filter(|_| is_voter && reader.is_involved)
+            && let Some(opinion) = reader.opinion_of(story.attempt.victim, node)
+        {
+            return opinion;
+        }
+        match reader.stance.map(|stance| &stance.role) {
+            Some(Role::Sentinel { masters }) => {
+                masters.first().map_or(Activity::Running, |it| Activity::Watches(it.index()))
+            }
+            _ if reader.is_promoted && !reader.is_replaced => Activity::Master,
+            Some(Role::Master(master)) if !is_voter => match master.answer {
+                _ if master.slots == Some(ClaimId::EMPTY) => Activity::HasNoSlots,
+                Answer::Refuses(refusal) => Activity::RefusesWrites(refusal),
+                Answer::PausesUntil(end) if at < end => Activity::HoldsWrites,
+                _ if reader.is_replaced => Activity::MasterToo,
+                _ => Activity::Running,
+            },
+            _ => Activity::Running,
+        }
+    }
+}
+
+impl<'a> NodeReader<'a> {
+    fn read(&mut self, scene: &Scene<'_>, at: SimTime, input: &Input<'a>) {
+        match *input {
+            Input::Fact(fact) => self.read_fact(scene, at, fact),
+            Input::Stance(stance) => self.read_stance(stance),
+            Input::Network(network) => self.network = Some(network),
+            Input::Mark(activity) if self.is_involved => self.read_mark(activity),
+            Input::Wiped => self.next_start = Some(Start::Empty),
+            Input::Replaced(is_replaced) => self.is_replaced = is_replaced && self.master.is_none(),
+            Input::Victim(state) => self.victim = Some(state),
+            Input::FailoverBegins => {
+                self.is_involved = true;
+                self.opinion = None;
+            }
+            Input::FailoverEnds => {
+                self.is_involved = false;
+                self.step.take_if(|step| !matches!(step, Activity::Voted(_)));
+            }
+            Input::Mark(_) | Input::Tick => {}
+        }
+    }
+
+    fn read_fact(&mut self, scene: &Scene<'_>, at: SimTime, fact: &Fact) {
+        match fact {
+            Fact::Killed => {
+                self.killed_at = Some(at);
+                self.stop(Fault::Killed);
+            }
+            Fact::Crashed => self.stop(Fault::PoweredOff),
+            Fact::Exited { .. } => self.stop(Fault::Stopped),
+            Fact::Moved { .. } => self.next_start = self.next_start.max(Some(Start::Moved)),
+            Fact::Upgraded { .. } => self.next_start = self.next_start.max(Some(Start::Upgraded)),
+            Fact::Started { .. } => {
+                let usual = if self.killed_at == Some(at) { Start::Restart } else { Start::Plain };
+                self.down = Some(Fault::Starting(self.next_start.take().unwrap_or(usual)));
+            }
+            Fact::Ready { .. } => self.down = None,
+            Fact::Paused | Fact::Resumed => self.is_frozen = *fact == Fact::Paused,
+            Fact::ConnectingToMaster { ip, port, .. } => {
+                self.follow(scene.node_listening_at(Addr { ip: *ip, port: *port }));
+            }
+            Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } => self.lead(),
+            Fact::DiskFull | Fact::DiskFreed => self.set(Fault::DiskFull, *fact == Fact::DiskFull),
+            Fact::DiskSlowed { by } => {
+                self.faults.retain(|fault| !matches!(fault, Fault::SlowDisk(_)));
+                self.set(Fault::SlowDisk(*by), *by > Dur::ZERO);
+            }
+            Fact::ErrorSet { command, .. } => self.set(Fault::Fails(command.clone()), true),
+            Fact::ErrorUnset { command } => self.set(Fault::Fails(command.clone()), false),
+            Fact::ClockJumped { by_ms } => {
+                let mut offset = *by_ms;
+                for fault in self.faults.extract_if(.., |it| matches!(it, Fault::Clock(_))) {
+                    if let Fault::Clock(earlier) = fault {
+                        offset += earlier;
+                    }
+                }
+                self.set(Fault::Clock(offset), offset != 0);
+            }
+            Fact::Sentinel(news) => self.set(Fault::Tilt, news.event == Kind::Tilt),
+            _ => {}
+        }
+    }
+
+    fn read_stance(&mut self, stance: &'a Stance) {
+        let previous = self.stance.replace(stance).map(|it| &it.role);
+        match &stance.role {
+            Role::Down => return,
+            Role::Replica { master } => self.follow(master.map(Id::index)),
+            // A replica that starts without its configuration has not been promoted.
+            Role::Master(_) if previous == Some(&Role::Down) => self.master = None,
+            Role::Master(master) => {
+                self.lead();
+                self.is_replaced &= master.slots != Some(ClaimId::EMPTY);
+            }
+            role @ Role::Sentinel { .. } if previous != Some(role) => {
+                self.is_involved &= !matches!(previous, Some(Role::Sentinel { .. }));
+                self.step = None;
+            }
+            Role::Sentinel { .. } => {}
+        }
+        self.down.take_if(|down| matches!(down, Fault::Starting(_)));
+    }
+
+    fn read_mark(&mut self, activity: Activity) {
+        match activity {
+            Activity::Suspects(_) | Activity::Condemns(_) => self.opinion = Some(activity),
+            Activity::Hears(_) => {
+                self.opinion = None;
+                self.step.take_if(|step| !matches!(step, Activity::Leads | Activity::Promotes(_)));
+            }
+            _ => self.step = Some(activity),
+        }
+    }
+
+    fn set(&mut self, fault: Fault, is_in_force: bool) {
+        self.faults.retain(|other| *other != fault);
+        self.faults.extend(is_in_force.then_some(fault));
+    }
+
+    fn stop(&mut self, fault: Fault) {
+        self.down = Some(fault);
+        self.is_frozen = false;
+        self.faults.retain(|fault| !matches!(fault, Fault::Tilt | Fault::Fails(_)));
+        self.step = None;
+        // Its files decide what it believes after the next start, and no event shows that.
+        self.opinion = Some(Activity::Running);
+    }
+
+    fn follow(&mut self, master: Option<usize>) {
+        if self.master != master {
+            self.step = None;
+        }
+        self.master = master;
+        self.is_promoted = false;
+        self.is_replaced = false;
+    }
+
+    fn lead(&mut self) {
+        if self.master.take().is_some() {
+            self.is_promoted = true;
+            self.step = None;
+        }
+    }
+
+    /// Returns what keeps the process from working.
+    fn halt(&self, at: SimTime) -> Option<Fault> {
+        match self.stance {
+            _ if self.down.is_some() => self.down.clone(),
+            _ if self.is_frozen => Some(Fault::Frozen),
+            Some(stance) if stance.is_loading => Some(Fault::Loading),
+            Some(stance) if at < stance.busy_until => Some(Fault::Busy),
+            _ => None,
+        }
+    }
+
+    /// Returns `None` if nothing is wrong with the victim, and the voter knows it.
+    fn opinion_of(&self, victim: usize, voter: usize) -> Option<Activity> {
+        let faults = self.victim.map_or(&[][..], |state| &state.faults);
+        let is_halted = faults.iter().any(|fault| fault.halts() && *fault != Fault::Loading);
+        if self.opinion.is_some() {
+            self.opinion
+        } else if is_halted || self.network.is_some_and(|it| it.hinders(voter, victim)) {
+            Some(Activity::Waits(victim))
+        } else {
+            (!faults.is_empty()).then_some(Activity::Hears(victim))
+        }
+    }
+}
+
+fn pause_end(stance: &Stance) -> Option<SimTime> {
+    let Role::Master(master) = &stance.role else { return None };
+    if let Answer::PausesUntil(end) = master.answer { Some(end) } else { None }
+}
+
+impl Scene<'_> {
+    /// Returns the node that is or was at an address.
+    pub(super) fn node_listening_at(&self, address: Addr) -> Option<usize> {
+        self.world.host_at(address).or_else(|| self.world.last_host_at(address)).map(Id::index)
+    }
+}
