@@ -7,6 +7,7 @@ use std::io::{self, Write};
 use ratatui::backend::{Backend, CrosstermBackend, TestBackend};
 use ratatui::{Terminal, buffer::Buffer, layout::Rect};
 
+use super::view::wide::mark_covered_cells;
 use super::{Model, Msg, update, view};
 use engine::base::{Dur, SimTime};
 
@@ -62,8 +63,9 @@ pub fn record(m: &mut Model, recording: Recording, out: &mut impl Write) -> io::
         m.seek(recording.from + Dur(recording.step().0 * i));
         m.playing = true;
         settle(m);
-        terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
-        let next = terminal.backend().buffer().clone();
+        let drawn = terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
+        let mut next = drawn.buffer.clone();
+        mark_covered_cells(&mut next);
         let mut text = escape_sequences(&last, &next);
         if i == 0 {
             text.insert_str(0, PREPARE_SCREEN);

@@ -15,6 +15,7 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use super::Msg;
 use super::session::{Session, is_ctrl_c};
 use super::theme::Background;
+use super::view::wide::mark_covered_cells;
 use crate::support::platform::terminal::{has_light_background, read_event, wait_for_hangup};
 use engine::base::{Dur, halt};
 
@@ -85,6 +86,7 @@ fn event_loop(
         terminal.draw(|frame| {
             session.draw(frame);
             background.adapt(session.theme(), frame.buffer_mut());
+            mark_covered_cells(frame.buffer_mut());
         })?;
         period = (drawing.elapsed() * CORE_PARTS).clamp(FRAME, SLOWEST_FRAME);
         // Keep the frame rate up while there is background work, even if nothing is animating.

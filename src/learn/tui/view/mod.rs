@@ -6,6 +6,7 @@ pub(super) mod help;
 pub(super) mod list;
 mod menu;
 mod prompt;
+pub(super) mod wide;
 mod widgets;
 
 use ratatui::{Frame, buffer::Buffer, layout::Rect};
