@@ -1,7 +1,7 @@
-//! The panel, node and playback speed that the player switches to for an explanation, and how
+//! The figure, node and playback speed that the player switches to for an explanation, and how
 //! scenario files specify them.
 
-use super::panel::Panel;
+use super::main_figure::MainFigure;
 
 /// Playback speeds as fractions: the simulated time, and the real time that it takes.
 pub const SPEEDS: [(u64, u64); 25] = [
@@ -32,12 +32,11 @@ pub const SPEEDS: [(u64, u64); 25] = [
     (100_000, 1),
 ];
 
-/// An explanation's display settings. Fields that are `None` leave the learner's current choice
-/// unchanged.
+/// An explanation's display settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shown {
-    pub panel: Option<Panel>,
-    /// Index of the node whose view is shown.
+    pub figure: MainFigure,
+    /// Index of the node that the explanation is about.
     pub node: Option<usize>,
     /// Index in [`SPEEDS`].
     pub speed: Option<usize>,

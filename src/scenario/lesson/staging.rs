@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use super::exam::{replay, shuffled};
 use super::goal::{Goal, GoalResult, check_all};
-use super::panel::Panel;
 use super::pointer::Pointer;
-use super::{Measure, Shown, Text, TimeUnit};
+use super::{Measure, Text, TimeUnit};
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{Directives, Source};
 use engine::base::{Dur, Error, Lang, localized};
@@ -163,21 +162,6 @@ impl Dial {
         }
         numbers
     }
-}
-
-/// Returns the pointers that a text's `panel` and `node` represent.
-pub(crate) fn implied_pointers(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
-    let node = shown.node.map(|i| nodes[i].to_string());
-    let pointer = match (shown.panel, node) {
-        (Some(Panel::Writes), _) => Pointer::Writes,
-        (Some(Panel::Votes), _) => Pointer::Majority,
-        (Some(Panel::Sentinels), _) => Pointer::Quorum,
-        (Some(Panel::Slot), _) => Pointer::Slots,
-        (Some(Panel::Health), Some(node)) => Pointer::Health(node),
-        (_, Some(node)) => Pointer::View(node),
-        (_, None) => return Vec::new(),
-    };
-    vec![pointer]
 }
 
 impl Bug {

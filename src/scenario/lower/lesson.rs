@@ -6,10 +6,10 @@ use serde_spanned::Spanned;
 
 use super::Lower;
 use crate::scenario::lesson::incident::Pool;
-use crate::scenario::lesson::staging::implied_pointers;
+use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::{
     Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
-    TimeUnit, panel::Panel, shown,
+    TimeUnit, former_panels, main_figure::MainFigure, shown,
 };
 use crate::scenario::schema;
 use engine::base::{Dur, localized, tr};
@@ -92,12 +92,13 @@ impl Lower {
                 );
             }
             self.insert_caption(at, &text);
-            let shown = self.shown(say.get_ref());
+            let mut shown = self.shown(say.get_ref());
             let mut pointers = self.pointers(&say.get_ref().points);
             let has_points = !pointers.is_empty();
-            if !has_points {
-                let nodes: Vec<&str> = self.nodes.iter().map(|n| n.name.as_str()).collect();
-                pointers = implied_pointers(shown, &nodes);
+            if has_points {
+                shown.figure = MainFigure::default();
+            } else {
+                pointers.extend(self.implied_pointer(say.get_ref(), shown));
             }
             says.push(Say { at, text, shown, pointers, has_points });
         }
@@ -114,14 +115,26 @@ impl Lower {
     }
 
     fn shown(&mut self, say: &schema::Say) -> Shown {
-        let panel = say.panel.as_ref().and_then(|name| {
-            Panel::named(name.get_ref()).or_else(|| {
-                self.look_up(name, localized("panel", "面板"), Panel::ALL.map(|p| (p.name(), p)))
-            })
-        });
+        let figure = say.panel.as_ref().and_then(|name| self.figure(name)).unwrap_or_default();
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
         let speed = say.speed.as_ref().and_then(|speed| self.speed(speed));
-        Shown { panel, node, speed }
+        Shown { figure, node, speed }
+    }
+
+    fn figure(&mut self, name: &Spanned<String>) -> Option<MainFigure> {
+        let former = former_panels::named(name.get_ref()).map(|panel| panel.figure);
+        former.or(MainFigure::named(name.get_ref())).or_else(|| {
+            let figures = MainFigure::ALL.map(|figure| (figure.name().en, figure));
+            self.look_up(name, localized("figure", "图"), figures)
+        })
+    }
+
+    /// Returns the pointer that a text's `panel` and `node` represent.
+    fn implied_pointer(&self, say: &schema::Say, shown: Shown) -> Option<Pointer> {
+        let former = say.panel.as_ref().and_then(|name| former_panels::named(name.get_ref()));
+        let node = shown.node.filter(|_| shown.figure != MainFigure::Node);
+        let view = node.map(|node| Pointer::View(self.nodes[node].name.clone()));
+        former.and_then(|panel| panel.pointer.clone()).or(view)
     }
 
     fn speed(&mut self, speed: &Spanned<schema::Setting>) -> Option<usize> {

@@ -44,8 +44,8 @@ table! {
     at: Option<Spanned<Time>> = TIME, "required", "When it appears.";
     text: Option<Spanned<Text>> = TEXTS, "required", "The text.";
     points: Words = POINTERS, "nothing", "What the text is about. The stage highlights it; see the [pointers](#pointers).";
-    panel: Option<Spanned<String>> = "panel", "none", "Without `points`: a panel such as `votes` or `writes`. The text points at the same subject on the stage.";
-    node: Option<Spanned<String>> = NODE, "none", "Without `points`: the text points at this node's view of the cluster.";
+    panel: Option<Spanned<String>> = "figure", "`failover`", "Without `points`: the figure under the map, which is `failover`, `events`, `beliefs`, `packets` or `node`. The name of a former panel, such as `votes`, selects the figure that has its facts.";
+    node: Option<Spanned<String>> = NODE, "none", "Without `points`: the node that the figure `node` shows. With another figure, the text points at this node's view of the cluster.";
     speed: Option<Spanned<Setting>> = "speed", "automatic", "The speed up to the next text, relative to real time. `1/100` shows a millisecond in a tenth of a second.";
 }
 
@@ -97,7 +97,7 @@ table! {
     Picture = "[lesson.picture]", "";
     at: Option<Spanned<Time>> = TIME, "required", "The time of the screenshot.";
     points: Words = POINTERS, "those of the text at that time", "What the stage highlights.";
-    keys: String = "text", "none", "Keys to press before it.";
+    keys: String = "text", "none", "Shortcuts to press before it. Letters and digits are ignored.";
     caption: Option<Spanned<Text>> = TEXTS, "required", "The caption.";
 }
 

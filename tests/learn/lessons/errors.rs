@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use slotscope::internal::lesson::SPEEDS;
+use slotscope::internal::tui::MainFigure;
 use slotscope::scenario::{self, Scenario};
 
 use super::{SMALL, changed, lesson_of};
@@ -56,7 +57,7 @@ fn rejects_a_text_without_a_translation() {
 fn a_text_chooses_what_is_shown_and_a_note_names_its_section() {
     let text = with_text(
         r#"
-        panel = "writes"
+        panel = "Health"
         node = "n1"
         speed = "1/100"
         [[lesson.note]]
@@ -67,7 +68,7 @@ fn a_text_chooses_what_is_shown_and_a_note_names_its_section() {
     let scenario = parse(&text).unwrap_or_else(|errors| panic!("{errors}"));
     let lesson = lesson_of(&scenario);
     let shown = lesson.says.last().expect("a text").shown;
-    assert_eq!(shown.panel.map(|panel| panel.name()), Some("Writes"));
+    assert_eq!(shown.figure, MainFigure::Node);
     assert_eq!(shown.node, Some(0));
     assert_eq!(shown.speed.map(|i| SPEEDS[i]), Some((1, 100)));
     assert_eq!(lesson.notes.last().expect("a note").section, "5.6.1");
@@ -75,7 +76,10 @@ fn a_text_chooses_what_is_shown_and_a_note_names_its_section() {
 
 #[test]
 fn rejects_unknown_panels_nodes_and_speeds() {
-    assert_rejected(&with_text("panel = 'vots'"), &["no panel `vots`", "did you mean `Votes`?"]);
+    assert_rejected(
+        &with_text("panel = 'evnts'"),
+        &["no figure `evnts`", "did you mean `events`?"],
+    );
     assert_rejected(&with_text("node = 'n99'"), &["no node `n99`", "n1"]);
     assert_rejected(&with_text("speed = '1/3'"), &["no speed `1/3`", "1/1000, 1/500"]);
     assert_rejected(&with_text("speed = 3"), &["no speed `3`", "1, 2, 5"]);

@@ -14,9 +14,9 @@ use ratatui::crossterm::event::{
 };
 use slotscope::internal::tui::AnyScreen;
 use slotscope::internal::tui::Library;
-use slotscope::internal::tui::Mark;
 use slotscope::internal::tui::Msg;
 use slotscope::internal::tui::{LessonPlayer, Stage};
+use slotscope::internal::tui::{MainFigure, Mark};
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::rows;
@@ -170,6 +170,29 @@ fn the_run_plays_to_the_next_stop_and_waits_there() {
     assert_eq!(learner.player.now(), Dur::secs(1));
     learner.press(Left).sees("First, code.");
     assert!(learner.player.now() < Dur::ms(500));
+}
+
+#[test]
+fn a_text_of_an_earlier_release_gets_the_figure_that_has_its_panels_facts() {
+    for (panel, figure) in [
+        ("events", MainFigure::Events),
+        ("Inspector", MainFigure::Node),
+        ("health", MainFigure::Node),
+        ("topology", MainFigure::Failover),
+        ("slot", MainFigure::Failover),
+        ("futures", MainFigure::Failover),
+        ("console", MainFigure::Failover),
+    ] {
+        let text = format!(
+            "{SMALL}\n[[lesson.say]]\nat = '6s'\npanel = '{panel}'\nnode = 'n3'\n\
+             text = {{ en = 'Stored.', zh = '旧的。' }}"
+        );
+        let mut learner = Learner::of(&text);
+        learner.go_to("Stored.");
+        assert_eq!((learner.player.model.figure(), learner.player.model.node), (figure, 2));
+        learner.go_to("Turn the dial");
+        assert_eq!(learner.player.model.figure(), MainFigure::Failover, "{panel}");
+    }
 }
 
 #[test]

@@ -49,7 +49,7 @@ impl LessonPath {
             }
             Stop::Say(i) => {
                 card.text(self.lesson.says[i].text.get(lang), Ink::Voice);
-                card.cue.pointers.clone_from(&self.lesson.says[i].pointers);
+                self.cue_text(&mut card, i);
             }
             Stop::Ask(i) => self.question_card(&mut card, i, lang),
             Stop::Answer(i) => self.answer_card(&mut card, i, lang),
@@ -94,7 +94,7 @@ impl LessonPath {
         match self.stops[self.index - 1].stop {
             Stop::Say(i) => {
                 card.aside(self.lesson.says[i].text.get(lang));
-                card.cue.pointers.clone_from(&self.lesson.says[i].pointers);
+                self.cue_text(card, i);
             }
             Stop::Ask(i) => self.waiting_card(card, i, lang),
             Stop::Answer(i) => {
@@ -102,6 +102,14 @@ impl LessonPath {
             }
             _ => {}
         }
+    }
+
+    /// Lets the stage show what a text is about.
+    fn cue_text(&self, card: &mut Card, text: usize) {
+        let say = &self.lesson.says[text];
+        card.cue.pointers.clone_from(&say.pointers);
+        card.cue.figure = say.shown.figure;
+        card.cue.selected = say.shown.node.unwrap_or_default();
     }
 
     fn keys_card(&self, card: &mut Card, lang: Lang) {

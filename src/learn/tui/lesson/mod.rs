@@ -262,6 +262,7 @@ impl LessonPlayer {
             self.scroll = 0;
             self.model.note = None;
             self.model.reset_view();
+            self.model.show_figure(self.model.cue.figure);
             // Outside the exercise, the learner may have left the stop's moment or changed the run.
             if self.path.clock() != before || self.path.stop() != Stop::Exercise {
                 self.restart_motion();
@@ -373,7 +374,12 @@ impl LessonPlayer {
                 tr!(self.lang, "Your progress was not saved: {why}", "进度没有保存成功：{why}");
             self.card.text(&unkept, Ink::Bad);
         }
-        self.model.cue = self.card.cue.clone();
+        let cue = &self.card.cue;
+        if (cue.figure, cue.selected) != (self.model.cue.figure, self.model.cue.selected) {
+            self.model.show_figure(cue.figure);
+            self.model.select(cue.selected);
+        }
+        self.model.cue = cue.clone();
         self.model.hide_prompt(!self.card.has_console);
         self.layout = CardLayout::of(self);
         self.model.reserve_card_rows(self.layout.height);

@@ -27,12 +27,11 @@ const KEY_WIDTH: usize = 9;
 const HELP_MARGINS: usize = 5;
 
 /// The keys and symbols listed on the help screen, with their descriptions.
-const KEYS: [(&str, Localized); 9] = [
+const KEYS: [(&str, Localized); 8] = [
     ("↑ ↓", localized("select", "选择")),
     ("enter", localized("start; open or close a group", "开始；展开或收起一组")),
     ("1-23", localized("select a lesson by its number", "按编号选课程")),
     ("/", localized("search names and titles, in both languages", "搜索名称和标题，中英文都可以")),
-    ("ctrl p", localized("find any command, lesson or scenario", "查找任何命令、课程或场景")),
     ("esc", localized("go back", "返回")),
     ("q", localized("quit", "退出")),
     ("✓  …", localized("completed lesson, started lesson", "完成的课程，开始了的课程")),
