@@ -3,9 +3,10 @@
 use std::{path::Path, sync::Arc};
 
 use super::{options::parse_version, stored_trial};
-use crate::lab::experiment::{SCENARIO, run_length};
+use crate::lab::experiment::SCENARIO;
 use crate::lab::store;
-use crate::scenario::{self, Directives, Scenario, Source, vary::Setting, vary::vary};
+use crate::scenario::vary::{Setting, run_length, vary};
+use crate::scenario::{self, Directives, Scenario, Source};
 use crate::support::files::shell_quote;
 use engine::base::{Error, tr};
 use engine::check::recovery::RunLength;

@@ -1,14 +1,10 @@
 //! Sets up the player for a picture of its screen.
 
-use std::sync::Arc;
-
 use crate::learn::tui::cast::settle;
 use crate::learn::tui::theme::Theme;
 use crate::learn::tui::{self, Model, SMALLEST, text};
 use crate::scenario::Scenario;
 use engine::base::{Error, SimTime, error};
-use engine::trace::Level;
-use engine::world::time_travel::Timeline;
 
 /// A picture or a recording hardly ever seeks back, so it needs few checkpoints.
 const CHECKPOINT_BYTES: u64 = 24 << 20;
@@ -17,9 +13,9 @@ const MAX_WIDTH: u16 = 400;
 const MAX_HEIGHT: u16 = 200;
 
 pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    let mut timeline = Timeline::new(Arc::clone(&scenario.plan), seed, Level::Debug);
-    timeline.limit_checkpoints(CHECKPOINT_BYTES);
-    Model::of(timeline, scenario.script.end, theme, size)
+    let mut model = Model::of(scenario, seed, theme, size);
+    model.limit_checkpoints(CHECKPOINT_BYTES);
+    model
 }
 
 /// Presses the keys of `--keys`. Text must end with a newline, because it is a command.

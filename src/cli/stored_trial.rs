@@ -4,12 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::output;
-use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION, run_length};
+use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::provenance::MODEL;
 use crate::lab::report::{experiment::Results, study::Study, terminal::suggested_trial};
 use crate::lab::{earlier_rules, remaining::RESAMPLES, restored, store};
 use crate::scenario::console::scenario_text::with_key;
-use crate::scenario::vary::{Setting, varied_text};
+use crate::scenario::vary::{Setting, run_length, varied_text};
 use crate::scenario::{self, Directives, Scenario, Source};
 use crate::support::files::path_error;
 use engine::base::{Error, error, text, tr};

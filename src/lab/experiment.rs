@@ -21,14 +21,14 @@ use super::{
     report::rows::TrialRow,
 };
 use crate::scenario::faults::FAULT;
-use crate::scenario::vary::{OFF, Setting, vary};
+use crate::scenario::vary::{Setting, run_length, vary};
 use crate::scenario::{Directives, Named, Scenario, Secrets, Source, has_key, named};
 use engine::base::{Dur, Error, Lang, error, text, tr};
 use engine::check::recovery::RunLength;
 use engine::check::{Onlooker, Outcome};
 use engine::real_server::Executable;
 use engine::redis::rules::Version;
-use engine::rerun::drills::{NO_FAULT, StandardFault};
+use engine::rerun::drills::StandardFault;
 use engine::world::{World, plan::Plan, unsimulated};
 
 pub(crate) use super::grid::Point;
@@ -416,20 +416,6 @@ fn find_program<'a>(
         error!("`{SERVER}` is not a setting", "`{SERVER}` 不是一项设置")
             .with_help(text!("name a real program with --server", "请用 --server 指定真实的程序"))
     })
-}
-
-/// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
-/// once it has recovered. The scenario's other files need not exist.
-pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
-    let mut has_end = has_key(scenario, "end");
-    for Setting { key, value } in settings {
-        if key == "end" {
-            has_end = value != OFF;
-        } else if key == FAULT && value != NO_FAULT {
-            has_end = false;
-        }
-    }
-    if has_end { RunLength::Fixed } else { RunLength::UntilRecovered }
 }
 
 /// Returns the configuration files of all scenarios.

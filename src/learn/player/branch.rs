@@ -8,14 +8,21 @@ use crate::analysis::explain::RunningPromotions;
 use crate::learn::player::adviser::{Consultation, needs_time};
 use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::stage::{self, Scene, look_ahead, rewind_to_command};
-use crate::learn::player::{accounts::Accounts, failovers, narration};
+use crate::learn::player::{
+    accounts::Accounts, failovers, narration, outline::Outline, totals::Totals,
+};
 use crate::scenario::console::steps;
-use engine::base::{Dur, Error, Lang, SimTime};
+use engine::base::{Dur, Error, Id, Lang, SimTime};
+use engine::check::recovery::{Ending, RunLength, time_limit};
 use engine::trace::Level;
 use engine::world::plan::{Action, Plan};
-use engine::world::probe::view::Role;
-use engine::world::{probe::lanes::Lanes, time_travel::Timeline};
+use engine::world::probe::view::{Process, Role};
+use engine::world::{World, probe::lanes::Lanes, time_travel::Timeline};
 
+/// A run continues for at least this long after an action.
+const TIME_AFTER_ACTION: Dur = Dur::secs(5);
+/// The longest wait for the processes of a formed deployment to accept connections.
+const MAX_START: Dur = Dur::secs(1);
 /// The least and the most time between two checks of whether a command has finished.
 const COMMAND_STEP: Dur = Dur::ms(1);
 const CHECK_PERIOD: Dur = Dur::ms(20);
@@ -30,9 +37,12 @@ pub(crate) struct Branch {
     timelines: BranchTimelines,
     lanes: Lanes,
     promotions: RunningPromotions,
-    /// The roles of the nodes when the deployment was formed.
+    /// The roles of the nodes when the deployment was formed. Empty until then.
     roles: Vec<Role>,
     accounts: Accounts,
+    /// How far the search for the end has come, once it has begun.
+    ending: Option<Ending>,
+    totals_at_end: Option<Arc<Totals>>,
 }
 
 /// One timeline of a run, or two while its end is being simulated.
@@ -55,24 +65,25 @@ impl BranchTimelines {
         self.behind.as_mut().unwrap_or(&mut self.ahead)
     }
 
-    /// Simulates towards `end`, and leaves the shown timeline where it is.
-    fn run_ahead(&mut self, end: SimTime, events: u64) {
+    fn furthest(&self) -> &Timeline {
+        let shown = self.shown();
+        if shown.known_to() > self.ahead.known_to() { shown } else { &self.ahead }
+    }
+
+    /// Moves `ahead` towards `t`, and leaves the shown timeline where it is. Returns whether it has
+    /// arrived.
+    fn run_ahead(&mut self, t: SimTime, events: u64) -> bool {
         self.behind.get_or_insert_with(|| self.ahead.clone());
-        self.ahead.seek_at_most(end, events);
+        self.ahead.seek_at_most(t, events)
     }
 
-    /// Lets both records reach further towards `until`, and leaves the shown timeline where it is.
-    fn look_ahead(&mut self, until: SimTime) {
-        let shown = self.shown_mut();
-        look_ahead(shown, until, u64::MAX);
-        let known = shown.known_to();
-        if self.ahead.known_to() < known {
-            self.ahead.seek(known);
+    fn keep_furthest(&mut self) {
+        let Some(behind) = self.behind.take() else { return };
+        if behind.known_to() >= self.ahead.known_to() {
+            self.ahead = behind;
+        } else {
+            self.ahead.seek(behind.now());
         }
-    }
-
-    fn keep_ahead(&mut self) {
-        self.behind = None;
     }
 
     fn keep_shown(&mut self) {
@@ -89,7 +100,7 @@ impl Branch {
         Branch::of(Timeline::new(Arc::clone(plan), seed, level))
     }
 
-    fn of(ahead: Timeline) -> Branch {
+    pub fn of(ahead: Timeline) -> Branch {
         Branch {
             name: None,
             forked_at: None,
@@ -98,6 +109,8 @@ impl Branch {
             promotions: RunningPromotions::default(),
             roles: Vec::new(),
             accounts: Accounts::default(),
+            ending: None,
+            totals_at_end: None,
             timelines: BranchTimelines::new(ahead),
         }
     }
@@ -134,13 +147,14 @@ impl Branch {
         self.timelines.shown()
     }
 
-    /// Returns the timeline that has been simulated furthest.
-    pub fn timeline(&self) -> &Timeline {
-        &self.timelines.ahead
+    /// After moving it, call [`Branch::read_trace`].
+    pub fn current_timeline_mut(&mut self) -> &mut Timeline {
+        self.timelines.shown_mut()
     }
 
-    pub fn lanes(&self) -> &Lanes {
-        &self.lanes
+    /// Returns the timeline that has been simulated furthest.
+    pub fn timeline(&self) -> &Timeline {
+        self.timelines.furthest()
     }
 
     pub fn accounts(&self) -> &Accounts {
@@ -174,7 +188,7 @@ impl Branch {
 
     /// Returns the time up to which the run has been simulated.
     pub fn simulated_to(&self) -> SimTime {
-        self.timelines.ahead.known_to()
+        self.timeline().known_to()
     }
 
     pub fn is_simulated_to(&self, end: SimTime) -> bool {
@@ -186,25 +200,81 @@ impl Branch {
         if !self.is_formed() {
             return self.form(events);
         }
-        if !self.is_simulated_to(end) {
-            self.timelines.run_ahead(end, events);
+        if self.is_simulated_to(end) {
+            self.stop_running_ahead();
         } else {
-            self.timelines.keep_ahead();
+            self.run_ahead(end, events);
         }
-        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
         Ok(())
     }
 
-    /// Works on forming the deployment. Fails if it is clear that it never will be formed.
-    fn form(&mut self, events: u64) -> Result<(), Error> {
-        let Some(has_formed) = self.timelines.ahead.form_at_most(events) else { return Ok(()) };
-        let world = self.timelines.ahead.world();
-        if !has_formed {
-            return Err(Error::new(explain::waits_for(world).join("\n")));
+    /// Simulates about `events` events towards `t`, while the current timeline stays where it is.
+    /// Returns the world at `t`, once it has got there.
+    pub fn run_ahead(&mut self, t: SimTime, events: u64) -> Option<&World> {
+        let has_arrived = self.timelines.run_ahead(t, events);
+        self.read_trace();
+        has_arrived.then(|| self.timelines.ahead.world())
+    }
+
+    /// Lets the current timeline know all that has been simulated ahead of it.
+    pub fn stop_running_ahead(&mut self) {
+        self.timelines.keep_furthest();
+    }
+
+    /// Returns when the run ends. Until it [has been found](Branch::find_end), that may be too early.
+    pub fn end(&self, outline: &Outline) -> SimTime {
+        let scripted = self.formed_at() + self.ending.map_or(outline.end, |ending| ending.end);
+        self.actions().last().map_or(scripted, |(at, _)| scripted.max(*at + TIME_AFTER_ACTION))
+    }
+
+    /// Returns `None` until the end has been found.
+    pub fn totals_at_end(&self) -> Option<&Arc<Totals>> {
+        self.totals_at_end.as_ref()
+    }
+
+    /// Simulates about `events` more events of a formed deployment, towards the time at which
+    /// `slotscope run` would end it.
+    pub fn find_end(&mut self, outline: &Outline, events: u64) {
+        let end = self.end(outline);
+        if self.totals_at_end.is_some() || self.run_ahead(end, events).is_none() {
+            return;
         }
-        self.roles = world.node_hosts().map(|node| world.view_role(node)).collect();
-        self.begin_lanes();
+        let world = self.timelines.ahead.world();
+        let length = end.since(self.formed_at());
+        let ending =
+            self.ending.get_or_insert_with(|| Ending::new(length, time_limit(&world.plan)));
+        if outline.length == RunLength::Fixed || !ending.postpone(world) {
+            self.totals_at_end = Some(self.accounts.totals(&self.timelines.ahead));
+            self.stop_running_ahead();
+        }
+    }
+
+    /// Works on forming the deployment. Fails if it is clear that it never will be formed.
+    pub fn form(&mut self, events: u64) -> Result<(), Error> {
+        let timeline = self.timelines.shown_mut();
+        let Some(has_formed) = timeline.form_at_most(events) else { return Ok(()) };
+        if !has_formed {
+            return Err(Error::new(explain::waits_for(timeline.world()).join("\n")));
+        }
+        let latest = timeline.now() + MAX_START;
+        while timeline.now() < latest && has_starting_node(timeline.world()) {
+            timeline.seek(timeline.now() + Dur::ms(10));
+        }
+        self.read_trace();
         Ok(())
+    }
+
+    /// Feeds the new events into the lanes.
+    pub fn read_trace(&mut self) {
+        if !self.is_formed() {
+            return;
+        }
+        if self.roles.is_empty() {
+            let world = self.timeline().world();
+            self.roles = world.node_hosts().map(|node| world.view_role(node)).collect();
+            self.begin_lanes();
+        }
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, self.timelines.furthest());
     }
 
     fn begin_lanes(&mut self) {
@@ -232,12 +302,12 @@ impl Branch {
     pub fn prepare(&mut self, t: SimTime) {
         self.seek(t);
         loop {
-            failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
+            self.read_trace();
             let Some(until) = Scene::new(self.moment(Lang::En)).foresight() else { break };
-            self.timelines.look_ahead(until);
+            look_ahead(self.timelines.shown_mut(), until, u64::MAX);
         }
         // The shown timeline may know less of the run.
-        self.accounts.known_totals(&self.timelines.ahead);
+        self.accounts.known_totals(self.timeline());
     }
 
     /// Works on the protection of the shards at that moment. Returns whether more is to do.
@@ -280,7 +350,10 @@ impl Branch {
         self.lanes = Lanes::new(&self.timelines.ahead.world().plan);
         self.promotions = RunningPromotions::default();
         self.accounts = Accounts::default();
+        self.ending = None;
+        self.totals_at_end = None;
         self.begin_lanes();
+        self.read_trace();
     }
 
     /// Runs until the command that was just sent has finished, and with it any wait that follows in
@@ -294,6 +367,13 @@ impl Branch {
         }
         timeline.now()
     }
+}
+
+fn has_starting_node(world: &World) -> bool {
+    world.node_hosts().any(|host| {
+        world.plan.nodes[host.index()].start.is_by_itself()
+            && matches!(world.process(host), Process::Starting | Process::Stopped)
+    })
 }
 
 /// Runs until there is a new event or reply, or else until `latest`.

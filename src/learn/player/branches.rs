@@ -49,6 +49,11 @@ impl Branches {
         Some([previous.min(self.current), previous.max(self.current)])
     }
 
+    /// Returns two different branches.
+    pub fn pair_mut(&mut self, indices: [usize; 2]) -> [&mut Branch; 2] {
+        self.all.get_disjoint_mut(indices).expect("two branches")
+    }
+
     /// Makes a branch current, or the last one if there are fewer.
     pub fn switch_to(&mut self, index: usize) {
         let index = index.min(self.all.len() - 1);
@@ -58,14 +63,12 @@ impl Branches {
         }
     }
 
-    /// Applies actions at time `t`, in a new branch if one is needed. Returns whether it was.
-    pub fn act(&mut self, t: SimTime, actions: Vec<Action>) -> bool {
-        let forks = needs_new_branch(self.current().timeline(), t, &actions);
-        if forks {
+    /// Applies actions at time `t`, in a new branch if one is needed.
+    pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
+        if needs_new_branch(self.current().timeline(), t, &actions) {
             self.fork(t);
         }
         self.current_mut().act(t, actions);
-        forks
     }
 
     fn fork(&mut self, t: SimTime) {
@@ -93,25 +96,11 @@ impl Branches {
 /// Returns whether applying `actions` at `now` requires a new branch. This is the case if they are
 /// the first to change the run, if the run has already been simulated past `now`, or if later
 /// actions would be lost.
-pub(crate) fn needs_new_branch(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
+fn needs_new_branch(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
     let before = timeline.actions();
     let is_first = !before.iter().any(|(_, action)| steps::changes(action));
     let changes = actions.iter().any(steps::changes) && (is_first || timeline.known_to() > now);
     changes || before.last().is_some_and(|(at, _)| *at > now)
-}
-
-/// Adds a branch and makes it current. At the branch limit, evicts the oldest branch other than the
-/// original run and the current branch, and returns the evicted branch's index.
-pub(crate) fn add<B>(all: &mut Vec<B>, current: &mut usize, branch: B) -> Option<usize> {
-    let mut dropped = None;
-    if all.len() >= MAX_BRANCHES {
-        let oldest = (1..all.len()).find(|i| i != current).unwrap_or(1);
-        all.remove(oldest);
-        dropped = Some(oldest);
-    }
-    all.push(branch);
-    *current = all.len() - 1;
-    dropped
 }
 
 #[cfg(test)]
@@ -119,15 +108,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn drops_the_oldest_branch_but_never_the_original_run() {
-        let mut all = vec![0];
-        let mut current = 0;
-        for i in 1..MAX_BRANCHES {
-            assert_eq!(add(&mut all, &mut current, i), None);
+    fn drops_the_oldest_branch_but_never_the_original_run_or_the_current_one() {
+        let text = "title = 't'\n[replication]\nreplicas = 1";
+        let plan = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario").plan;
+        let mut branches = Branches::new(Branch::new(&plan, 1));
+        let fork = |branches: &mut Branches, at: u64| branches.fork(SimTime(at));
+        let forked_at = |branches: &Branches, index: usize| branches.all()[index].forked_at;
+        for at in 1..=MAX_BRANCHES as u64 {
+            fork(&mut branches, at);
         }
-        assert_eq!(add(&mut all, &mut current, 99), Some(1));
-        current = 1;
-        assert_eq!(add(&mut all, &mut current, 100), Some(2), "the current branch stays");
-        assert_eq!((all[0], all[1], current), (0, 2, MAX_BRANCHES - 1));
+        assert_eq!((forked_at(&branches, 0), forked_at(&branches, 1)), (None, Some(SimTime(2))));
+        assert_eq!(branches.all()[1].parent, None);
+
+        branches.switch_to(1);
+        fork(&mut branches, 99);
+        assert_eq!(forked_at(&branches, 1), Some(SimTime(2)));
+        assert_eq!(forked_at(&branches, 2), Some(SimTime(4)));
+        assert_eq!(branches.current().parent, Some(1));
+        assert_eq!(branches.last_two(), Some([1, MAX_BRANCHES - 1]));
     }
 }

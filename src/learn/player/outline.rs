@@ -4,8 +4,9 @@
 use super::ink::Ink;
 use super::stage::Span;
 use crate::scenario::console::steps;
-use crate::scenario::{Question, Scenario};
+use crate::scenario::{Question, Scenario, vary::run_length};
 use engine::base::{Dur, Lang, SimTime, tr};
+use engine::check::recovery::RunLength;
 use engine::world::{plan::Plan, time_travel::Timeline};
 
 /// An answer follows its question by this time, so that the clock alone says which one is shown.
@@ -15,6 +16,9 @@ const ANSWER_DELAY: Dur = Dur::us(1);
 pub(crate) struct Outline {
     /// Whether nothing happens unless the user acts. Such a run has no end.
     pub is_sandbox: bool,
+    /// The end of the script, counted from the formation of the deployment.
+    pub end: Dur,
+    pub length: RunLength,
     /// The seed of the run that the narration and the questions describe.
     written_seed: u64,
     settings: Vec<String>,
@@ -23,7 +27,10 @@ pub(crate) struct Outline {
 
 impl Outline {
     pub fn of(scenario: &Scenario) -> Outline {
+        let settings = Vec::from_iter(scenario.settings.iter().filter_map(|it| it.parse().ok()));
         Outline {
+            end: scenario.script.over(),
+            length: run_length(&scenario.source.text, &settings),
             settings: scenario.settings.clone(),
             questions: scenario.questions.clone(),
             ..Outline::of_plan(&scenario.plan, scenario.seed)
@@ -33,6 +40,8 @@ impl Outline {
     pub fn of_plan(plan: &Plan, seed: u64) -> Outline {
         Outline {
             is_sandbox: plan.steps.is_empty(),
+            end: estimated_end(plan),
+            length: RunLength::Fixed,
             written_seed: seed,
             settings: Vec::new(),
             questions: Vec::new(),
@@ -81,6 +90,13 @@ impl Outline {
         let questions = self.questions(timeline);
         questions.iter().flat_map(|it| [it.asked, it.answered]).find(|at| *at > time)
     }
+}
+
+/// Estimates when a scenario ends: the time of its last step, plus time to recover from it.
+fn estimated_end(plan: &Plan) -> Dur {
+    let last = plan.steps.iter().map(|s| s.at).max().unwrap_or_default();
+    let timeout = plan.nodes.iter().map(|n| n.conf.cluster_node_timeout).max().unwrap_or(0);
+    last + Dur::ms(2 * timeout) + Dur::secs(5)
 }
 
 pub(crate) struct TimedQuestion<'a> {

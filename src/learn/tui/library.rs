@@ -74,13 +74,7 @@ impl Library {
     }
 
     fn player(&self, scenario: &Scenario, seed: u64) -> Model {
-        let mut model = Model::new(
-            scenario.plan.clone(),
-            seed,
-            Some(scenario.script.end),
-            self.theme,
-            SMALLEST,
-        );
+        let mut model = Model::of(scenario, seed, self.theme, SMALLEST);
         model.lang = self.lang;
         model.is_still = self.is_still;
         model.navigation.offers = Offers::new(&self.entries());

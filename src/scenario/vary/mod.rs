@@ -23,10 +23,12 @@ use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
 pub(crate) use self::places::same_places_by_rule;
 use super::faults::{self, FAULT};
 use super::spread::PLACE_KEYS;
-use super::{Directives, Scenario, Source, lower};
+use super::{Directives, Scenario, Source, has_key, lower};
 use engine::base::{Bilingual, Dur, Error, error, text};
+use engine::check::recovery::RunLength;
 use engine::params::{Kind, Number, Unit, any_directive};
 use engine::redis::rules::Rules;
+use engine::rerun::drills::NO_FAULT;
 
 /// The value that turns a setting off.
 pub(crate) const OFF: &str = "off";
@@ -187,6 +189,20 @@ pub fn varied_text(
     }
     places::check_lists(&original, &file).map_err(|error| error.at(name))?;
     toml::to_string(&file).map_err(|e| Error::new(e.to_string()).at(name))
+}
+
+/// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
+/// once it has recovered. The scenario's other files need not exist.
+pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
+    let mut has_end = has_key(scenario, "end");
+    for Setting { key, value } in settings {
+        if key == "end" {
+            has_end = value != OFF;
+        } else if key == FAULT && value != NO_FAULT {
+            has_end = false;
+        }
+    }
+    if has_end { RunLength::Fixed } else { RunLength::UntilRecovered }
 }
 
 fn shapes_deployment(key: &str) -> bool {

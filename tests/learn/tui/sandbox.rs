@@ -39,14 +39,14 @@ fn read_only_commands_create_no_branch() {
     let mut model = play(CLUSTER);
     go(&mut model, 5_000);
     line(&mut model, "n2> CLUSTER MYID");
-    assert!(model.futures.len() == 1 && !model.playing && since(&model) < Dur::ms(5_100));
+    assert!(model.timelines().len() == 1 && !model.playing && since(&model) < Dur::ms(5_100));
     assert!(!model.transcript().iter().any(|(.., text)| text.contains("no answer")));
     line(&mut model, "n2> SET a b");
-    assert_eq!(model.futures.len(), 2);
+    assert_eq!(model.timelines().len(), 2);
     // A write creates one, but the read-only command keeps later actions.
     go(&mut model, 3_000);
     line(&mut model, "n2> PING");
-    assert_eq!(model.futures.len(), 3);
+    assert_eq!(model.timelines().len(), 3);
 }
 
 #[test]

@@ -1,17 +1,14 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
-use super::{Accounts, Model, time::SeekGoal};
+use super::{Model, time::SeekGoal};
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::PromptConnection;
-use crate::learn::player::{adviser, branches, slot_lookup};
+use crate::learn::player::{adviser, slot_lookup};
 use crate::learn::tui::words::localized;
 use crate::scenario::console::{self, Request, checks, files, shell, steps};
-use engine::base::{Dur, Error, Id, SimTime, error, text};
+use engine::base::{Error, Id, SimTime, error, text};
 use engine::trace::HostId;
 use engine::world::{plan::Action, probe::view::Process};
-
-/// The run continues for at least this long after an action.
-const TIME_AFTER_ACTION: Dur = Dur::secs(5);
 
 impl Model {
     /// Runs a console line, and shows the reason if it is refused.
@@ -35,8 +32,8 @@ impl Model {
         } else if Coach::understands(line) {
             self.ask_coach(line)?;
         } else if line.trim() == "clear" {
-            self.connection.clear(&self.timeline);
-        } else if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
+            self.connection.clear(self.branches.current().current_timeline());
+        } else if let Some(files) = files::list(line, self.timeline().world(), self.lang) {
             self.print(line, files?);
         } else {
             self.run_at_prompt(line)?;
@@ -49,13 +46,17 @@ impl Model {
         if let Some(greeting) = self.add_nodes_of(line)? {
             self.note = Some(greeting);
         }
-        let plan = &self.timeline.world().plan;
+        let plan = &self.timeline().world().plan;
         if let Some(connection) = PromptConnection::opened_by(line, plan) {
             self.connect_prompt(connection);
             return Ok(());
         }
         let node = self.prompt_node();
-        let request = self.connection.parse(line, self.timeline.world(), node)?;
+        let request = self.connection.parse(
+            line,
+            self.branches.current().current_timeline().world(),
+            node,
+        )?;
         self.run_request(request, line)
     }
 
@@ -63,7 +64,7 @@ impl Model {
         self.connection = connection;
         self.select(connection.node);
         if self.prompt_node() == connection.node {
-            self.note = Some(connection.greeting(&self.timeline.world().plan, self.lang));
+            self.note = Some(connection.greeting(&self.timeline().world().plan, self.lang));
         } else {
             self.notify(checks::not_running(self.node_name(connection.node)));
         }
@@ -86,7 +87,7 @@ impl Model {
                 self.print(line, slot_lookup::look_up(self.timeline().world(), &slot, self.lang)?)
             }
             Request::Save(file) => self.save(&file)?,
-            Request::Name(name) => self.futures[self.future].name = name,
+            Request::Name(name) => self.branch_mut().name = Some(name),
             Request::Steps => self.print(line, self.step_lines()),
             Request::Help => self.print(line, console::help(self.is_cluster(), self.lang)),
         }
@@ -110,7 +111,7 @@ impl Model {
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
     fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
-        let checked = checks::check_faults(self.timeline.world(), actions, self.lang)?;
+        let checked = checks::check_faults(self.timeline().world(), actions, self.lang)?;
         if !checked.actions.is_empty() {
             self.apply_actions(checked.actions);
             self.replies.is_awaited = true;
@@ -122,34 +123,25 @@ impl Model {
         Ok(())
     }
 
-    /// Applies actions at the current time, starting a new branch if needed. See
-    /// [`branches::needs_new_branch`].
+    /// Applies actions at the current time, starting a new branch if needed.
     pub(super) fn apply_actions(&mut self, actions: Vec<Action>) {
-        let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
+        if self.timeline().formed_at().is_none_or(|formed| formed > self.now()) {
             self.notify(checks::NOT_FORMED);
             return;
-        };
-        let Some(first) = actions.first() else { return };
+        }
         self.playback.goal = SeekGoal::Nothing;
         self.stop_rehearsing();
         self.coach.close_review();
         let now = self.now();
-        if branches::needs_new_branch(&self.timeline, now, &actions) {
-            self.fork(steps::branch_name(first, self.relative(now), self.lang));
-        }
-        for action in actions {
-            self.timeline.act(action);
-        }
-        let last = self.timeline.known_to();
-        self.length = self.length.max(last.since(formed) + TIME_AFTER_ACTION);
-        self.accounts = Accounts::default();
-        self.reset_derived();
+        self.branches.act(now, actions);
+        self.derived.invalidate();
     }
 
     /// Rewinds to just before the user's last action.
     pub(super) fn undo(&mut self) {
         let now = self.now();
-        let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
+        let Some((at, action)) = self.timeline().actions().iter().rfind(|(at, _)| *at <= now)
+        else {
             self.notify(localized(
                 "There is nothing to undo before this moment.",
                 "在这之前没有可以撤销的操作。",
@@ -185,6 +177,6 @@ impl Model {
 
     /// Returns the state of the selected node.
     pub(crate) fn process(&self) -> Process {
-        self.timeline.world().process(HostId::new(self.node))
+        self.timeline().world().process(HostId::new(self.node))
     }
 }

@@ -68,7 +68,7 @@ impl Workers for UntilCancelled {
 impl Model {
     /// Pauses the run, and rehearses from the present moment.
     pub(super) fn ask_for_advice(&mut self) {
-        let question = match AdviceQuestion::new(&self.timeline, self.lesson.is_some()) {
+        let question = match AdviceQuestion::new(self.timeline(), self.lesson.is_some()) {
             Ok(question) => question,
             Err(why) => {
                 self.notify(why);
@@ -77,7 +77,7 @@ impl Model {
         };
         self.seek(self.now());
         self.close_replies();
-        let is_known = self.consultation().is_some_and(|known| known.is_for(&self.timeline));
+        let is_known = self.consultation().is_some_and(|known| known.is_for(self.timeline()));
         let is_begun = self.advice.job.as_ref().is_some_and(|job| job.at == question.at);
         if !is_known && !is_begun {
             self.advice.consultation = None;
@@ -90,18 +90,18 @@ impl Model {
     pub(super) fn update_advice(&mut self) {
         let now = self.now();
         self.advice.job.take_if(|job| now < job.at);
-        adviser::follow(&mut self.advice.consultation, &self.timeline);
+        adviser::follow(&mut self.advice.consultation, self.branches.current().current_timeline());
         if !self.playing {
             return;
         }
-        let due = adviser::due_time(&self.timeline).filter(|due| *due <= now);
+        let due = adviser::due_time(self.timeline()).filter(|due| *due <= now);
         let is_new = due.is_some() && due != self.advice.offered;
         self.advice.offered = due;
         if is_new
             && !self.has_advice()
             && !self.scene().has_open_failover()
-            && let Ok(question) = AdviceQuestion::new(&self.timeline, self.lesson.is_some())
-            && adviser::is_outage(self.timeline.world())
+            && let Ok(question) = AdviceQuestion::new(self.timeline(), self.lesson.is_some())
+            && adviser::is_outage(self.timeline().world())
         {
             self.advice.job = Some(RehearsalJob::start(question));
         }
@@ -127,7 +127,7 @@ impl Model {
     /// Prepares for an action of the user, which outdates any rehearsals in progress.
     pub(super) fn stop_rehearsing(&mut self) {
         self.advice.job = None;
-        adviser::follow(&mut self.advice.consultation, &self.timeline);
+        adviser::follow(&mut self.advice.consultation, self.branches.current().current_timeline());
     }
 
     pub(super) fn drop_advice(&mut self) {

@@ -3,9 +3,7 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Model, time::SeekGoal};
-use crate::learn::player::coach::{
-    ChangedRun, Coach, CoachReply, Menu, WatchedRun, line_to_own_run,
-};
+use crate::learn::player::coach::{ChangedRun, Coach, CoachReply, Menu, line_to_own_run};
 use crate::scenario::Source;
 use engine::base::{Error, text};
 
@@ -28,7 +26,7 @@ impl Model {
     }
 
     pub(super) fn ask_coach(&mut self, line: &str) -> Result<(), Error> {
-        let run = WatchedRun { timeline: &self.timeline, accounts: &self.accounts };
+        let run = self.branches.current().watched_run();
         let reply = self.coach.run_line(line, run, self.source.as_ref())?;
         self.dismiss_prompt();
         match reply {
@@ -50,7 +48,7 @@ impl Model {
 
     /// Announces a challenge that has just been reached.
     pub(super) fn let_coach_watch(&mut self) {
-        let run = WatchedRun { timeline: &self.timeline, accounts: &self.accounts };
+        let run = self.branches.current().watched_run();
         if let Some(news) = self.coach.watch(run) {
             self.notify(news);
         }
@@ -107,14 +105,14 @@ impl Model {
 
     fn begin_replay(&mut self, ChangedRun { scenario, from, to }: ChangedRun) {
         self.return_to_own_run();
-        let plan = scenario.plan;
-        let mut replay = Model::new(plan, self.seed, Some(to), self.theme, self.size);
+        let mut replay = Model::of(&scenario, self.seed, self.theme, self.size);
+        replay.outline.end = to;
         replay.source = Some(scenario.source);
         replay.secrets = self.secrets.clone();
         while replay.is_forming() {
             replay.work(u64::MAX);
         }
-        let formed = replay.timeline.formed_at().unwrap_or_default();
+        let formed = replay.timeline().formed_at().unwrap_or_default();
         replay.playback.goal = SeekGoal::At(replay.now().max(formed + from));
         self.own_run = Some(Box::new(self.hand_over_to(replay)));
     }

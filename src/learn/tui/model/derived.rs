@@ -2,18 +2,17 @@
 //! background.
 
 use super::Model;
-use crate::analysis::explain::RunningPromotions;
-use crate::learn::player;
-use engine::world::probe::{lanes::Lanes, view::Role};
+use crate::learn::player::MAX_RERUN_NODES;
+use engine::base::Dur;
+
+/// The most events of a replay that are simulated long before they are shown.
+const MAX_EVENTS_AHEAD: u64 = 2_000_000;
+/// This long before its end, any replay has to find out whether it goes on.
+const NEAR_END: Dur = Dur::secs(2);
 
 /// Records which of the derived data is up to date.
 #[derive(Default)]
 pub(super) struct Derived {
-    promotions: RunningPromotions,
-    /// Whether the lanes have been given the nodes' initial roles.
-    roles_known: bool,
-    /// Each node's role when the deployment was formed. This is the same in all branches.
-    formed_roles: Vec<Role>,
     /// Whether nothing has changed since the last frame.
     is_current: bool,
 }
@@ -22,21 +21,6 @@ impl Derived {
     /// Requests an update before the next frame.
     pub(super) fn invalidate(&mut self) {
         self.is_current = false;
-    }
-
-    pub(super) fn knows_roles(&self) -> bool {
-        self.roles_known
-    }
-
-    /// Makes room for nodes that did not run when the deployment was formed.
-    pub(super) fn add_nodes(&mut self, count: usize) {
-        self.formed_roles.extend(vec![Role::Unknown; count]);
-    }
-
-    /// Discards everything that differs between branches.
-    fn reset(&mut self) {
-        let formed_roles = std::mem::take(&mut self.formed_roles);
-        *self = Derived { formed_roles, ..Derived::default() };
     }
 }
 
@@ -49,63 +33,45 @@ impl Model {
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
         let lacks_caption =
             self.wants_snapshot() || self.wants_protection() || self.wants_foresight();
-        lacks_caption || has_reruns
+        lacks_caption || has_reruns || self.wants_end()
+    }
+
+    /// Whether the replay has yet to be simulated to its end, for the run bar and for Enter.
+    fn wants_end(&self) -> bool {
+        let branch = self.branch();
+        if self.outline.is_sandbox || self.lesson.is_some() || self.playback.awaited.is_some() {
+            return false;
+        }
+        let is_cheap = self.nodes() <= MAX_RERUN_NODES
+            && branch.timeline().world().dispatched() < MAX_EVENTS_AHEAD;
+        let is_due = is_cheap || self.end() < self.now() + NEAR_END;
+        is_due && branch.is_formed() && branch.totals_at_end().is_none()
     }
 
     fn wants_snapshot(&self) -> bool {
-        self.lesson.is_none() && self.accounts.is_snapshot_due(&self.timeline)
+        self.lesson.is_none() && self.branch().accounts().is_snapshot_due(self.timeline())
     }
 
     /// In a lesson, the marks would give away the answers to its questions.
     fn wants_protection(&self) -> bool {
-        self.lesson.is_none() && self.accounts.is_protection_due(&self.timeline)
+        self.lesson.is_none() && self.branch().accounts().is_protection_due(self.timeline())
     }
 
     pub(super) fn work_in_background(&mut self, events: u64) {
         if self.wants_foresight() {
             self.look_ahead(events);
         } else if self.wants_snapshot() {
-            self.accounts.prepare_snapshot(&self.timeline);
+            self.branch().accounts().prepare_snapshot(self.timeline());
         } else if self.wants_protection() {
-            self.accounts.judge_protection(&self.timeline, events);
+            self.branch_mut().judge_protection(events);
         } else if self.coach.is_working() {
             self.coach.work(events);
+        } else if self.wants_end() {
+            self.branches.current_mut().find_end(&self.outline, events);
         } else {
             self.collect_advice();
         }
         self.derived.invalidate();
-    }
-
-    /// Feeds new trace events into the lanes.
-    pub(super) fn read_trace(&mut self) {
-        if self.timeline.record().len() < self.lanes.done() {
-            self.reset_derived();
-        }
-        if let Some(formed) = self.timeline.formed_at()
-            && !self.derived.roles_known
-            && self.now() >= formed
-        {
-            if self.derived.formed_roles.is_empty() {
-                let world = self.timeline.world();
-                self.derived.formed_roles =
-                    world.node_hosts().map(|h| world.view_role(h)).collect();
-            }
-            self.lanes.begin(&self.timeline, formed, &self.derived.formed_roles);
-            self.derived.roles_known = true;
-        }
-        if self.derived.roles_known {
-            player::failovers::update_lanes(
-                &mut self.lanes,
-                &mut self.derived.promotions,
-                &self.timeline,
-            );
-        }
-    }
-
-    /// Discards everything that was computed from the previous trace.
-    pub(super) fn reset_derived(&mut self) {
-        self.lanes = Lanes::new(&self.timeline.world().plan);
-        self.derived.reset();
     }
 
     pub(super) fn refresh_derived(&mut self) {
@@ -114,7 +80,7 @@ impl Model {
         }
         self.follow_redirection();
         self.derived.is_current = true;
-        self.read_trace();
+        self.branch_mut().read_trace();
         self.update_narration();
         self.update_picture();
         self.update_advice();

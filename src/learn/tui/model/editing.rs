@@ -106,6 +106,6 @@ impl Model {
         {
             return next.into();
         }
-        console::complete(line, &self.timeline.world().plan)
+        console::complete(line, &self.timeline().world().plan)
     }
 }

@@ -1,8 +1,6 @@
 //! Adds the nodes that the user starts to the run, in all its branches.
 
-use std::sync::Arc;
-
-use super::{Accounts, Model};
+use super::Model;
 use crate::scenario::console::launch;
 use engine::base::Error;
 
@@ -14,26 +12,19 @@ impl Model {
             return Ok(None);
         }
         let Some(source) = &self.source else { return Ok(None) };
-        let nodes = launch::new_nodes(line, &self.timeline.world().plan)?;
+        let nodes = launch::new_nodes(line, &self.timeline().world().plan)?;
         let Some(first) = nodes.first() else { return Ok(None) };
         let scenario = self.lang.scope(|| launch::with_nodes(source, &nodes, line))?;
         let plan = scenario.plan;
         self.source = Some(scenario.source);
 
-        self.timeline = self.timeline.with_plan(Arc::clone(&plan));
-        self.accounts = Accounts::default();
-        for future in &mut self.futures {
-            if let Some(timeline) = &mut future.timeline {
-                *timeline = timeline.with_plan(Arc::clone(&plan));
-                future.accounts = Some(Accounts::default());
-            }
+        for branch in self.branches.all_mut() {
+            branch.add_nodes(&plan);
         }
         // The hosts after the nodes have new numbers.
         self.look_through(None);
         self.pick_packet(None);
         self.drop_advice();
-        self.derived.add_nodes(nodes.len());
-        self.reset_derived();
         Ok(Some(first.greeting(&plan, self.lang)))
     }
 }

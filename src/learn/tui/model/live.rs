@@ -18,7 +18,7 @@ impl Model {
             && self.prompt.line.is_empty()
             && !self.is_reading_replies()
             && !self.is_waiting();
-        is_idle && self.futures.len() == 1 && self.now() >= self.end()
+        is_idle && self.branches.all().len() == 1 && self.now() >= self.end()
     }
 
     /// Copies the view settings of another player.

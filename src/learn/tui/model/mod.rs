@@ -31,16 +31,14 @@ mod wording;
 use std::sync::Arc;
 
 use super::{home::Offers, session::ScreenRequest, theme::Theme};
+use crate::learn::player::{branch::Branch, branches::Branches, outline::Outline};
 use crate::learn::player::{coach::Coach, connection::PromptConnection, stage::Cue};
-use crate::scenario::{Lesson, lesson::Lang};
+use crate::scenario::{Lesson, Scenario, lesson::Lang};
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
-use engine::world::probe::lanes::Lanes;
 use engine::world::{plan::Plan, time_travel::Timeline};
 
-pub use crate::learn::player::accounts::Accounts;
 pub use crate::scenario::lesson::shown::SPEEDS;
-pub use branching::Future;
 pub use messages::{Msg, press, update};
 pub use overlay::Overlay;
 
@@ -53,7 +51,6 @@ use playback::Playback;
 use prompt::Prompt;
 use replies::Replies;
 use selection::Selection;
-use time::estimated_end;
 
 /// The index of real time in [`SPEEDS`].
 pub(super) const REAL_TIME: usize = 9;
@@ -78,7 +75,6 @@ pub struct Model {
     pub size: (u16, u16),
     /// The rows at the bottom that are left to a lesson's card.
     card_rows: u16,
-    pub lanes: Lanes,
     /// Plan index of the selected node.
     pub node: usize,
     pub playing: bool,
@@ -88,13 +84,6 @@ pub struct Model {
     pub hold: Option<SimTime>,
     /// Whether narration is hidden because a lesson shows it.
     pub(crate) muted: bool,
-    /// All branches of the run. The current branch's timeline is stored in `timeline` instead.
-    pub futures: Vec<Future>,
-    /// Index of the current branch.
-    pub future: usize,
-    /// The branch being compared with the current one.
-    pub other: Option<usize>,
-    pub accounts: Accounts,
     /// The scenario's source file, which is required to save the run.
     pub source: Option<crate::scenario::Source>,
     /// Gives typed commands the stand-ins of the scenario.
@@ -114,9 +103,8 @@ pub struct Model {
     pub(crate) coach: Coach,
     /// The user's own run, while this player replays its faults with a change.
     own_run: Option<Box<Model>>,
-    timeline: Timeline,
-    /// The time from the formation of the deployment to the end of the scenario.
-    length: Dur,
+    branches: Branches,
+    outline: Outline,
     /// The open popup, and the lines by which it has been scrolled.
     overlay: Option<(Overlay, u16)>,
     selection: Selection,
@@ -141,13 +129,23 @@ impl Model {
         theme: Theme,
         size: (u16, u16),
     ) -> Model {
-        let end = end.unwrap_or_else(|| estimated_end(&plan));
-        Model::of(Timeline::new(plan, seed, Level::Debug), end, theme, size)
+        let mut outline = Outline::of_plan(&plan, seed);
+        outline.end = end.unwrap_or(outline.end);
+        Model::with_outline(plan, seed, outline, theme, size)
     }
 
-    /// Creates a player for an existing timeline.
-    pub fn of(timeline: Timeline, end: Dur, theme: Theme, size: (u16, u16)) -> Model {
-        let seed = timeline.world().seed;
+    /// Creates a player that also knows the scenario's questions, changed settings and end.
+    pub fn of(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+        Model::with_outline(Arc::clone(&scenario.plan), seed, Outline::of(scenario), theme, size)
+    }
+
+    fn with_outline(
+        plan: Arc<Plan>,
+        seed: u64,
+        outline: Outline,
+        theme: Theme,
+        size: (u16, u16),
+    ) -> Model {
         Model {
             seed,
             theme,
@@ -155,24 +153,19 @@ impl Model {
             lesson: None,
             size,
             card_rows: 0,
-            accounts: Accounts::default(),
-            lanes: Lanes::new(&timeline.world().plan),
-            timeline,
+            branches: Branches::new(Branch::of(Timeline::new(plan, seed, Level::Debug))),
+            outline,
             node: 0,
             playing: false,
             speed: REAL_TIME,
             hold: None,
             muted: false,
             overlay: None,
-            futures: vec![Future::default()],
-            future: 0,
-            other: None,
             source: None,
             secrets: crate::scenario::Secrets::default(),
             named: None,
             note: None,
             quit: false,
-            length: end,
             selection: Selection::default(),
             replies: Replies::default(),
             playback: Playback::default(),

@@ -28,7 +28,7 @@ impl Model {
     }
 
     fn current_narration(&self) -> Option<String> {
-        self.run_moment().narration(&self.outline()).map(String::from)
+        self.run_moment().narration(&self.outline).map(String::from)
     }
 
     /// Returns the reading time that is left for the narration.

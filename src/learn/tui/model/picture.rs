@@ -4,9 +4,7 @@ use ratatui::layout::Position;
 
 use super::{Model, REAL_TIME, time::SeekGoal};
 use crate::learn::player::speed::Speed;
-use crate::learn::player::stage::{
-    self, Cue, FigureRoom, Pace, PacketChoice, RunMoment, Scene, StageFrame,
-};
+use crate::learn::player::stage::{self, Cue, FigureRoom, Pace, PacketChoice, Scene, StageFrame};
 use crate::learn::player::{landmarks::is_landmark, path};
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
@@ -69,12 +67,7 @@ impl Model {
     }
 
     pub(crate) fn scene(&self) -> Scene<'_> {
-        let mut scene = Scene::new(RunMoment {
-            timeline: &self.timeline,
-            lanes: &self.lanes,
-            accounts: &self.accounts,
-            lang: self.lang,
-        });
+        let mut scene = Scene::new(self.run_moment());
         if self.playing {
             scene.play_at(self.current_speed());
         }
@@ -109,7 +102,7 @@ impl Model {
     /// Returns the stage, with the output of the console's own commands in its transcript.
     pub(crate) fn stage(&self, scene: &Scene<'_>, room: FigureRoom) -> StageFrame {
         let mut stage = scene.stage(&self.stage_cue(room));
-        self.connection.hide_cleared(&self.timeline, &mut stage);
+        self.connection.hide_cleared(self.timeline(), &mut stage);
         self.coach.hide_unneeded_zones(&mut stage);
         if self.is_still && self.playing {
             stage.hold_still();
@@ -168,8 +161,8 @@ impl Model {
 
     pub(super) fn look_ahead(&mut self, events: u64) {
         let Some(until) = self.picture.foresight else { return };
-        stage::look_ahead(&mut self.timeline, until, events);
-        self.read_trace();
+        stage::look_ahead(self.branch_mut().current_timeline_mut(), until, events);
+        self.branch_mut().read_trace();
         self.note_foresight();
     }
 
@@ -197,8 +190,8 @@ impl Model {
 
     /// Returns the time of the scenario's next step whose action satisfies `is`.
     pub(super) fn next_step(&self, is: impl Fn(&Action) -> bool) -> Option<SimTime> {
-        let formed = self.timeline.formed_at()?;
-        let steps = self.timeline.world().plan.steps.iter().filter(|step| is(&step.action));
+        let formed = self.timeline().formed_at()?;
+        let steps = self.timeline().world().plan.steps.iter().filter(|step| is(&step.action));
         steps.map(|step| formed + step.at).find(|at| *at > self.now())
     }
 

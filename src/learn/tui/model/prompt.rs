@@ -155,7 +155,9 @@ impl Model {
     }
 
     pub(super) fn follow_redirection(&mut self) {
-        if let Some(node) = self.connection.take_redirection(&self.timeline) {
+        if let Some(node) =
+            self.connection.take_redirection(self.branches.current().current_timeline())
+        {
             self.select(node);
         }
     }

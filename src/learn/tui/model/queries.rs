@@ -10,21 +10,21 @@ use engine::world::time_travel::Timeline;
 
 impl Model {
     pub fn timeline(&self) -> &Timeline {
-        &self.timeline
+        self.branch().current_timeline()
     }
 
     pub fn now(&self) -> SimTime {
-        self.timeline.now()
+        self.timeline().now()
     }
 
     /// Converts a time to microseconds since formation, or since the start if the cluster never
     /// formed.
     pub fn relative(&self, t: SimTime) -> i64 {
-        t.0 as i64 - self.timeline.formed_at().unwrap_or_default().0 as i64
+        t.0 as i64 - self.timeline().formed_at().unwrap_or_default().0 as i64
     }
 
     pub fn record(&self) -> &[Event] {
-        self.timeline.record()
+        self.timeline().record()
     }
 
     /// Returns the events up to the current moment.
@@ -38,19 +38,19 @@ impl Model {
     }
 
     pub(crate) fn is_cluster(&self) -> bool {
-        self.timeline.world().is_cluster()
+        self.timeline().world().is_cluster()
     }
 
     pub fn nodes(&self) -> usize {
-        self.timeline.world().plan.nodes.len()
+        self.timeline().world().plan.nodes.len()
     }
 
     pub fn node_name(&self, i: usize) -> &str {
-        &self.timeline.world().plan.nodes[i].name
+        &self.timeline().world().plan.nodes[i].name
     }
 
     pub fn host_name(&self, host: HostId) -> &str {
-        self.timeline.world().names.host_name(host)
+        self.timeline().world().names.host_name(host)
     }
 
     /// Returns the area of the screen without a lesson's card.

@@ -12,9 +12,9 @@ use engine::world::plan::Action;
 impl Model {
     /// Formats the user's actions as scenario steps.
     pub fn steps_text(&self) -> String {
-        let formed = self.timeline.formed_at().unwrap_or_default();
-        let plan = self.timeline.plan();
-        let actions = self.timeline.actions().iter();
+        let formed = self.timeline().formed_at().unwrap_or_default();
+        let plan = self.timeline().plan();
+        let actions = self.timeline().actions().iter();
         actions.map(|(at, action)| steps::toml(&plan, at.since(formed), action)).collect()
     }
 
@@ -45,9 +45,9 @@ impl Model {
     }
 
     fn write_scenario(&self, source: &Source, file: &Path) -> Result<(), Error> {
-        let formed = self.timeline.formed_at().unwrap_or_default();
+        let formed = self.timeline().formed_at().unwrap_or_default();
         let actions: Vec<(Dur, Action)> =
-            self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
+            self.timeline().actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
         let named = match &self.named {
             Some(named) => named.clone(),
             None => scenario::named(source)?,
@@ -57,7 +57,7 @@ impl Model {
             named: &named,
             seed: self.seed,
             actions: &actions,
-            end: self.length.max(self.now().since(formed)),
+            end: self.length().max(self.now().since(formed)),
         };
         save(&run, None, file, scenario::Directives::Known, self.lang)
     }

@@ -49,7 +49,7 @@ impl Model {
             Action::Advice => self.ask_for_advice(),
             Action::Review => self.tell_coach(coach::REVIEW),
             Action::Challenges => self.tell_coach(coach::CHALLENGES),
-            Action::NextBranch => self.next_future(),
+            Action::NextBranch => self.next_branch(),
             Action::Compare => {}
             Action::Save => self.begin_line("save "),
             Action::Help => self.open_overlay(Overlay::Help),

@@ -5,12 +5,8 @@ use crate::learn::player::stage::rewind_to_command;
 use crate::learn::player::text::parse_time;
 use crate::learn::tui::words::localized;
 use crate::scenario::console;
-use engine::base::{Dur, Error, Id, SimTime, text};
-use engine::world::probe::view::Process;
-use engine::world::{
-    World,
-    plan::{Action, Plan},
-};
+use engine::base::{Dur, Error, SimTime, text};
+use engine::world::plan::Action;
 
 /// ← and → move by one second, or in a long run by this fraction of it.
 const SKIPS_PER_RUN: u64 = 60;
@@ -99,10 +95,7 @@ impl Model {
     /// Returns whether this run has no scripted steps, so that nothing happens unless the user
     /// acts.
     pub(crate) fn is_sandbox(&self) -> bool {
-        // The plan's steps include the user's actions, so equal counts mean that there are no
-        // scripted steps.
-        let done = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now()).count();
-        self.timeline.world().plan.steps.len() == done
+        self.outline.is_sandbox
     }
 
     /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
@@ -146,7 +139,6 @@ impl Model {
     }
 
     fn advance(&mut self, events: u64) {
-        let known = self.timeline.record().len();
         match self.playback.goal {
             SeekGoal::Nothing if self.has_background() => {
                 self.work_in_background(events);
@@ -158,19 +150,20 @@ impl Model {
             SeekGoal::At(t) => self.run_towards(t, events),
         }
         self.derived.invalidate();
-        if self.timeline.record().len() > known || !self.derived.knows_roles() {
-            self.read_trace();
-        }
+        self.branch_mut().read_trace();
         self.note_foresight();
     }
 
     fn run_towards(&mut self, t: SimTime, events: u64) {
         let before = self.now();
-        if self.timeline.seek_at_most(t, events) {
+        if self.branch_mut().current_timeline_mut().seek_at_most(t, events) {
             self.playback.goal = SeekGoal::Nothing;
         }
         let is_automatic = self.playing && self.automatic_speed().is_some();
-        if is_automatic && !self.cue.is_blind && rewind_to_command(&mut self.timeline, before) {
+        if is_automatic
+            && !self.cue.is_blind
+            && rewind_to_command(self.branch_mut().current_timeline_mut(), before)
+        {
             self.playback.goal = SeekGoal::Nothing;
         }
         if self.playback.goal == SeekGoal::Nothing {
@@ -179,28 +172,20 @@ impl Model {
     }
 
     fn form(&mut self, events: u64) {
-        let Some(formed) = self.timeline.form_at_most(events) else { return };
+        let has_failed = self.branch_mut().form(events).is_err();
+        if !has_failed && !self.branch().is_formed() {
+            return;
+        }
         self.playback.goal = SeekGoal::Nothing;
-        if !formed {
+        if has_failed {
             self.notify(localized(
                 "This deployment did not form a cluster within 10 minutes.",
                 "这个部署在 10 分钟内没有组成集群。",
             ));
             return;
         }
-        self.wait_for_processes();
         if self.lesson.is_none() {
             self.play();
-        }
-    }
-
-    /// Runs until all processes that start with the deployment are accepting connections, for at
-    /// most one second.
-    fn wait_for_processes(&mut self) {
-        const MAX_START: Dur = Dur::secs(1);
-        let formed = self.now();
-        while self.now() < formed + MAX_START && has_starting_node(self.timeline.world()) {
-            self.timeline.seek(self.now() + Dur::ms(10));
         }
     }
 
@@ -216,7 +201,12 @@ impl Model {
 
     /// Returns the time at which the scenario ends.
     pub fn end(&self) -> SimTime {
-        self.timeline().formed_at().unwrap_or_default() + self.length
+        self.branch().end(&self.outline)
+    }
+
+    /// Returns the time from the formation of the deployment to the end.
+    pub(super) fn length(&self) -> Dur {
+        self.end().since(self.branch().formed_at())
     }
 
     /// Moves a little way along the run, counted from the goal of a seek that is under way.
@@ -225,7 +215,7 @@ impl Model {
             SeekGoal::At(goal) => goal,
             _ => self.now(),
         };
-        let step = Dur::secs((self.length.as_ms() / 1000 / SKIPS_PER_RUN).max(1));
+        let step = Dur::secs((self.length().as_ms() / 1000 / SKIPS_PER_RUN).max(1));
         let start = self.timeline().formed_at().unwrap_or_default();
         self.seek(match towards {
             Towards::Next if self.is_scripted() && from < self.end() => self.end().min(from + step),
@@ -239,7 +229,7 @@ impl Model {
             self.playback.restart_note();
             return Err(Error::new(console::not_a_time(line.trim())));
         };
-        let zero = self.timeline.formed_at().unwrap_or_default();
+        let zero = self.timeline().formed_at().unwrap_or_default();
         let to = SimTime(zero.0.saturating_add_signed(us));
         if to < self.now()
             && let Some(time) = line.trim().strip_prefix('+')
@@ -252,18 +242,4 @@ impl Model {
         self.seek(to);
         Ok(())
     }
-}
-
-fn has_starting_node(world: &World) -> bool {
-    world.node_hosts().any(|host| {
-        world.plan.nodes[host.index()].start.is_by_itself()
-            && matches!(world.process(host), Process::Starting | Process::Stopped)
-    })
-}
-
-/// Estimates when a scenario ends: the time of its last step, plus time to recover from it.
-pub(super) fn estimated_end(plan: &Plan) -> Dur {
-    let last = plan.steps.iter().map(|s| s.at).max().unwrap_or_default();
-    let timeout = plan.nodes.iter().map(|n| n.conf.cluster_node_timeout).max().unwrap_or(0);
-    last + Dur::ms(2 * timeout) + Dur::secs(5)
 }

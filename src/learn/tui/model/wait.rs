@@ -64,7 +64,7 @@ impl WaitEnd {
 impl Model {
     /// Advances time until the last command finishes, unless the run is already playing.
     pub(super) fn wait_for_reply(&mut self) {
-        let Some(&(at, _)) = self.timeline.actions().last() else { return };
+        let Some(&(at, _)) = self.timeline().actions().last() else { return };
         // If the run was only paused by a menu, it resumes by itself.
         let runs = self.playing || self.playback.is_suspended && !self.is_held_by_overlay();
         if at == self.now() && !runs && self.needs_time() {
@@ -76,11 +76,11 @@ impl Model {
     /// Runs the simulation until the awaited command finishes or `t` is reached, processing at most
     /// about `events` events.
     pub(super) fn run_until_reply(&mut self, t: SimTime, events: u64) {
-        let begun = self.timeline.world().dispatched();
+        let begun = self.timeline().world().dispatched();
         let mut seen = self.progress();
-        while self.timeline.world().dispatched() - begun < events {
+        while self.timeline().world().dispatched() - begun < events {
             let next = (self.now() + POLL_INTERVAL).min(t);
-            if !self.timeline.seek_at_most(next, events) {
+            if !self.branch_mut().current_timeline_mut().seek_at_most(next, events) {
                 return;
             }
             let is_quick =
@@ -103,11 +103,14 @@ impl Model {
     }
 
     fn needs_time(&mut self) -> bool {
-        adviser::needs_time(&mut self.advice.consultation, &self.timeline)
+        adviser::needs_time(
+            &mut self.advice.consultation,
+            self.branches.current().current_timeline(),
+        )
     }
 
     fn progress(&self) -> RunProgress {
-        let world = self.timeline.world();
+        let world = self.timeline().world();
         RunProgress { events: world.trace.events.len(), replies: world.replies.len() }
     }
 
@@ -180,7 +183,7 @@ impl Model {
 
     /// Returns when the user's latest command was sent, if it has no reply yet.
     fn hanging_command(&self) -> Option<SimTime> {
-        let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user)?;
+        let latest = exchanges(self.timeline(), self.lang).into_iter().rfind(|it| it.by_user)?;
         (latest.status == CommandStatus::Pending).then_some(latest.at)
     }
 

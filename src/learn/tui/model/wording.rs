@@ -19,18 +19,18 @@ impl Model {
     }
 
     pub fn title(&self) -> &str {
-        self.translated(&self.timeline.world().plan.title)
+        self.translated(&self.timeline().world().plan.title)
     }
 
     /// Translates text from the scenario.
     pub(super) fn translated<'a>(&'a self, text: &'a str) -> &'a str {
-        self.timeline.world().plan.text_in(text, self.lang)
+        self.timeline().world().plan.text_in(text, self.lang)
     }
 
     /// Adds a caveat to scenario text if the user changed the run before `at`, because the text
     /// describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {
-        let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
+        let mut before = self.timeline().actions().iter().take_while(|(t, _)| *t <= at);
         if before.any(|(_, action)| steps::changes(action)) {
             in_original_run(&written, self.lang)
         } else {

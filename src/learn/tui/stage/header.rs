@@ -23,8 +23,10 @@ pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, 
     let mut end = canvas.text(area.x, area.y, &title, Ink::Strong);
     end = canvas.spans(end, area.y, &changes);
     // The latest branch is named after an action that the timeline shows.
-    if m.future + 1 < m.futures.len() && m.lesson.is_none() {
-        let branch = format!(" · {}", m.future_name(m.future));
+    if let Some(name) = m.earlier_branch_name()
+        && m.lesson.is_none()
+    {
+        let branch = format!(" · {name}");
         if end + columns(&branch) <= area.x + room {
             end = canvas.text(end, area.y, &branch, Ink::Paused);
         }

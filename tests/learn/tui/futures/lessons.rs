@@ -57,7 +57,7 @@ fn branches_of_a_lesson_save_the_same_run() {
         press(&mut player, KeyCode::Esc);
         type_in(&mut player, "go 14");
         press(&mut player, KeyCode::Enter);
-        let other = player.model.futures[0].timeline.as_ref().expect("the original run");
+        let other = player.model.timelines()[0];
         let host = player.model.timeline().world().plan.nodes.iter().position(|n| n.name == victim);
         let host = HostId(host.expect("the node") as u32);
         assert_eq!(other.world().process(host), Process::Up, "{name}");

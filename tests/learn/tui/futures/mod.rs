@@ -29,8 +29,8 @@ fn keeps_both_branches_and_saves_the_same_run() {
     go(&mut model, 11_000);
     line(&mut model, "kill n5");
     go(&mut model, 30_000);
-    assert_eq!(model.futures.len(), 2);
-    let other = model.futures[0].timeline.as_ref().expect("the original run");
+    assert_eq!(model.timelines().len(), 2);
+    let other = model.timelines()[0];
     assert!(other.record().len() >= old_record, "what was known of it is kept");
     let n5 = HostId(4);
     assert_eq!(
