@@ -303,11 +303,9 @@ impl PictureArgs {
             };
             model.look_through(Some(host));
         }
-        let figure = match &self.view {
-            Some(view) => find_figure(model, view)?,
-            None => MainFigure::Failover,
-        };
-        model.show_figure(figure);
+        if let Some(view) = &self.view {
+            model.show_figure(find_figure(model, view)?);
+        }
         Ok(())
     }
 }

@@ -42,7 +42,7 @@ const STORIES: &[(i32, &[&str])] = &[
     (
         0,
         &[
-            "export all.toml --view console --do 'n1> AUTH app made-up-InAcl' --then 1s --svg a.svg \
+            "export all.toml --do 'n1> AUTH app made-up-InAcl' --then 1s --svg a.svg \
          --do 'redis-server --port 7100 --masterauth made-up-InTypedLine' --do 'save saved.toml'",
             "run saved.toml -v",
         ],
@@ -274,7 +274,7 @@ fn a_typed_password_is_the_one_of_the_scenario() {
     let dir = inputs();
     let reply = |password: &str| {
         let line = format!("export all.toml --at 900ms --do 'n1> AUTH app {password}' --then 50ms");
-        succeeds(dir.path(), &format!("{line} --view console --svg -")).out
+        succeeds(dir.path(), &format!("{line} --svg -")).out
     };
     assert!(!reply("made-up-InAcl").contains("WRONGPASS"));
     assert!(reply("made-up-InScenario").contains("WRONGPASS"));

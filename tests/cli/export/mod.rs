@@ -59,3 +59,23 @@ fn unpacked(base64: &str) -> serde_json::Value {
     let json = std::io::read_to_string(flate2::read::ZlibDecoder::new(&bytes[..]));
     serde_json::from_str(&json.expect("compressed data")).expect("JSON")
 }
+
+#[test]
+fn view_takes_a_figure_and_says_where_a_former_panel_went() {
+    let export = |more: &[&str]| {
+        output(program(["export", "sandbox", "--svg", "-", "--lang", "en"]).args(more))
+    };
+    let events = export(&["--view", "events"]);
+    assert_eq!(events.code, Some(0), "{}", events.err);
+    events.has(&["Events"]);
+    for (options, advice) in [
+        (&["--view", "inspector"][..], "--view node"),
+        (&["--view", "Votes"], "--view failover"),
+        (&["--view", "chart"], "failover, events, beliefs, packets, node"),
+        (&["--zoom"], "--size"),
+        (&["--keys", "2K"], "--do"),
+    ] {
+        let refused = export(options);
+        assert!(refused.code == Some(2) && refused.err.contains(advice), "{}", refused.err);
+    }
+}

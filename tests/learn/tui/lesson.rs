@@ -237,7 +237,8 @@ fn a_long_way_takes_a_few_seconds() {
 fn an_answer_is_marked_when_it_happens() {
     let mut learner = Learner::of(SMALL);
     let wrong = learner.go_to("Who takes over?").digit_of("n5 does");
-    learner.type_in("kill n").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
+    learner.type_in("kill n1\n").sees("No command can run at this step");
+    learner.type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
     assert!(
         learner.player.model.timeline().actions().is_empty(),
         "a question cannot be tampered with"

@@ -76,7 +76,7 @@ fn a_new_node_becomes_a_replica_on_the_stage() {
     user.enter("redis-cli --cluster add-node 127.0.0.1:7006 127.0.0.1:7000 \\");
     user.enter("    --cluster-slave --cluster-master-id n2").until("n7 replica").sees(":7006");
     // The original run has the node, too, but never starts it.
-    user.enter("X").sees_no("n7 replica").enter("X").sees("n7 replica");
+    user.type_in("\\").sees_no("n7 replica").type_in("\\").sees("n7 replica");
     user.press(KeyCode::Tab).sees("Events").sees("n7");
 }
 

@@ -166,7 +166,7 @@ fn explains_the_first_kill_step_by_step() {
     // The timeline says where the seconds went.
     user.sees("1 silence").sees("4 votes").until("✓ ok").resize((120, 58));
 
-    user.until("Press Enter to see why in lesson 18").press(KeyCode::Enter).sees_lesson(18);
+    user.until("enter lesson 18").press(KeyCode::Enter).sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
     user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     user.ctrl('x').until("n1 is back as a replica");
@@ -360,7 +360,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
         .until("n1 silent")
         .until("quorum")
         .sees_no("PFAIL");
-    user.until("after an outage of").until("see why in lesson 13");
+    user.until("after an outage of").until("enter lesson 13");
 }
 
 #[test]

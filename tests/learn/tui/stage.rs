@@ -15,7 +15,7 @@ use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::session::Visitor;
-use super::{click, ctrl, draw, go, key, line, rows, screen, settle, type_keys};
+use super::{click, draw, go, key, line, rows, screen, settle, type_keys};
 use crate::support::sweep;
 
 const SMALL: (u16, u16) = (80, 24);
@@ -132,7 +132,7 @@ fn elections_in_other_shards_are_not_part_of_a_failover() {
 fn the_phases_of_a_failover_add_up_to_its_outage() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    ctrl(&mut model, 'x');
+    line(&mut model, "kill n1");
     go(&mut model, 6_000);
     assert_shows(&model, "n1 down");
     assert!(!screen(&model).contains("agreement 2"), "the future is hidden:\n{}", screen(&model));
@@ -152,7 +152,7 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
 fn the_bar_has_true_proportions_and_each_mark_stands_in_its_phase() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    ctrl(&mut model, 'x');
+    line(&mut model, "kill n1");
     go(&mut model, 14_000);
     for size in [SMALL, LARGE, (180, 55)] {
         resize(&mut model, size);
@@ -227,7 +227,7 @@ fn a_range_that_is_too_narrow_for_its_name_is_named_below_the_map() {
 fn suspicions_travel_to_the_node_that_counts_them() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
-    ctrl(&mut model, 'x');
+    line(&mut model, "kill n1");
     let filled = |model: &Model| {
         screen(model)
             .split("waits for n1 ")
@@ -296,7 +296,7 @@ fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
         assert!(x < wall && y == place(&model, unserved).row, "{}", screen(&model));
         // A node that is not named can still be selected.
         for _ in 1..masters {
-            key(&mut model, KeyCode::Down);
+            type_keys(&mut model, "]");
         }
         assert_shows(&model, &format!("● n{masters}"));
     }
@@ -512,16 +512,16 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     }
     assert_shows(&model, "≠ n4 took over");
     // The view follows the selection, also to a client.
-    type_keys(&mut model, "2");
+    type_keys(&mut model, "]");
     assert!(rows(&draw(&model))[0].contains("as n2 sees it"), "{}", screen(&model));
     assert_shows(&model, "✗ n1 FAIL");
     assert!(!screen(&model).contains("≠ n1"), "{}", screen(&model));
-    key(&mut model, KeyCode::Down);
-    key(&mut model, KeyCode::Down);
+    type_keys(&mut model, "[[");
     assert_shows(&model, "app's map");
     assert_shows(&model, "My writes go to n1 n2 n3");
     assert_shows(&model, "≠ n1");
-    type_keys(&mut model, "i1");
+    key(&mut model, KeyCode::Esc);
+    key(&mut model, KeyCode::Esc);
     assert_eq!(screen(&model), truth);
 }
 
@@ -554,8 +554,6 @@ fn a_click_opens_a_packet_with_its_gossip() {
     assert_shows(&model, " is fine");
     key(&mut model, KeyCode::Right);
     assert!(!screen(&model).contains("gossip"), "{}", screen(&model));
-    type_keys(&mut model, "r");
-    assert_shows(&model, "gossip");
 }
 
 #[test]
@@ -612,24 +610,6 @@ fn the_sides_of_a_partition_disagree_until_it_heals() {
 }
 
 #[test]
-fn the_arrow_keys_follow_the_cards() {
-    let mut model = built_in("@/cluster/sandbox.toml");
-    go(&mut model, 1_000);
-    let before = model.now();
-    for (code, node) in [
-        (KeyCode::Right, "n2"),
-        (KeyCode::Down, "n5"),
-        (KeyCode::Down, "n5"),
-        (KeyCode::Left, "n4"),
-        (KeyCode::Up, "n1"),
-    ] {
-        key(&mut model, code);
-        assert_eq!(model.node_name(model.node), node, "{code:?}");
-    }
-    assert_eq!(model.now(), before);
-}
-
-#[test]
 fn any_size_keeps_the_map_and_the_timeline() {
     let many = r#"
         title = "Test"
@@ -657,7 +637,7 @@ fn the_first_minute() {
     let mut screens = Vec::new();
     go(&mut model, 3_000);
     screens.push(screen(&model));
-    ctrl(&mut model, 'x');
+    line(&mut model, "kill n1");
     for ms in [6_000, 11_500, 14_000] {
         go(&mut model, ms);
         screens.push(screen(&model));

@@ -103,10 +103,10 @@ fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
     keys.push(player.hint(leave, localized("leave", "离开")));
 }
 
-/// Drops keys from the end until the row fits. The first and the last one always stay.
+/// Drops keys from the end until the row fits. The first one, help and the way out always stay.
 fn fit(keys: &mut Vec<KeyHint>, columns: usize) {
-    while row_width(keys) > columns && keys.len() > 2 {
-        keys.remove(keys.len() - 2);
+    while row_width(keys) > columns && keys.len() > 3 {
+        keys.remove(keys.len() - 3);
     }
 }
 

@@ -9,7 +9,7 @@ use super::{LOCK_TIME, LessonPlayer, Stage};
 use crate::learn::player::path::{CardBlock, LessonInput, Stop};
 use crate::learn::tui::keys::{self, Action};
 use crate::learn::tui::model::{Msg, update};
-use crate::learn::tui::stage;
+use crate::learn::tui::stage::{self, Control};
 use engine::base::Dur;
 
 impl LessonPlayer {
@@ -32,9 +32,7 @@ impl LessonPlayer {
             self.quit = true;
         } else if keys::typed_char(key).is_some() {
             self.reopen_exercise();
-            if self.takes_commands() {
-                self.send_to_model(key);
-            }
+            self.send_to_model(key);
         }
     }
 
@@ -162,6 +160,9 @@ impl LessonPlayer {
         let (_, rows) = self.size;
         let top = rows.saturating_sub(self.layout.height);
         match mouse.row.checked_sub(top) {
+            _ if self.model.overlay().is_some() => {
+                update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)))
+            }
             None => self.mouse_above_card(mouse),
             Some(row) if is_click(mouse) => self.click_card(row),
             Some(_) => {}
@@ -169,10 +170,17 @@ impl LessonPlayer {
     }
 
     fn mouse_above_card(&mut self, mouse: MouseEvent) {
-        if !self.is_view_only() && !self.card.cue.is_blind {
+        let at = Position { x: mouse.column, y: mouse.row };
+        let is_list_control = is_click(mouse)
+            && matches!(
+                stage::control_at(&self.model, at),
+                Some(Control::Tab(_) | Control::Row(_))
+            );
+        let is_wheel = matches!(mouse.kind, MouseEventKind::ScrollUp | MouseEventKind::ScrollDown);
+        if is_wheel || !self.card.cue.is_blind && (is_list_control || !self.is_view_only()) {
             update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
         } else if is_click(mouse) && !self.model.playing {
-            self.model.pick_packet_at(Position { x: mouse.column, y: mouse.row });
+            self.model.pick_packet_at(at);
         }
     }
 

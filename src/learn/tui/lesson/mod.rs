@@ -381,12 +381,13 @@ impl LessonPlayer {
         }
         self.model.cue = cue.clone();
         self.model.hide_prompt(!self.card.has_console);
+        self.model.lock_prompt(!self.takes_commands());
         self.layout = CardLayout::of(self);
         self.model.reserve_card_rows(self.layout.height);
         update(&mut self.model, Msg::resize(self.size));
     }
 
-    /// Returns whether the console may be opened. A question or a verdict cannot be tampered with.
+    /// Returns whether commands may run. A question or a verdict cannot be tampered with.
     fn takes_commands(&self) -> bool {
         !matches!(self.current_stage(), Stage::Ask(_) | Stage::Advice | Stage::Proof)
     }

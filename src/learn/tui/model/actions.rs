@@ -114,6 +114,7 @@ impl Model {
         let checked = checks::check_faults(self.timeline().world(), actions, self.lang)?;
         if !checked.actions.is_empty() {
             self.apply_actions(checked.actions);
+            self.replies.is_fresh = true;
             self.replies.is_awaited = true;
             self.wait_for_reply();
         }

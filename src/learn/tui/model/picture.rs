@@ -107,6 +107,9 @@ impl Model {
         if self.is_still && self.playing {
             stage.hold_still();
         }
+        if self.has_rows() && !self.replies.is_fresh {
+            stage.transcript.clear();
+        }
         stage.transcript.extend(self.printed_exchange());
         stage
     }

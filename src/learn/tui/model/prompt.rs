@@ -6,7 +6,12 @@ use super::{Model, Overlay};
 use crate::learn::player::connection::running_node;
 use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
 use crate::learn::tui::session::ScreenRequest;
-use engine::base::Lang;
+use engine::base::{Lang, Localized, localized};
+
+const LOCKED: Localized = localized(
+    "No command can run at this step of the lesson. Go on with it first.",
+    "课程的这一步不能执行命令，请先继续。",
+);
 
 #[derive(Default)]
 pub(super) struct Prompt {
@@ -21,6 +26,8 @@ pub(super) struct Prompt {
     pub is_hidden: bool,
     /// Whether typing has made a hidden prompt appear. The clock stands meanwhile.
     pub is_called: bool,
+    /// Whether commands are refused, because a lesson shows a question or a verdict.
+    pub is_locked: bool,
 }
 
 /// A word that is about the program rather than the run.
@@ -44,6 +51,10 @@ impl Model {
         if is_hidden != self.prompt.is_hidden {
             self.prompt = Prompt { is_hidden, ..Prompt::default() };
         }
+    }
+
+    pub(crate) fn lock_prompt(&mut self, is_locked: bool) {
+        self.prompt.is_locked = is_locked;
     }
 
     /// Lets a hidden prompt disappear again.
@@ -83,6 +94,9 @@ impl Model {
         } else if let Some(word) = self.program_word(line) {
             self.dismiss_prompt();
             self.run_program_word(word);
+        } else if self.prompt.is_locked {
+            self.dismiss_prompt();
+            self.notify(LOCKED);
         } else if self.must_queue(line) {
             self.prompt.waiting.push_back(line.into());
         } else {
@@ -95,7 +109,7 @@ impl Model {
         match line.to_ascii_lowercase().as_str() {
             "lessons" => Some(ProgramWord::Lessons),
             "glossary" => Some(ProgramWord::Glossary),
-            "undo" => Some(ProgramWord::Undo),
+            "undo" if !self.prompt.is_locked => Some(ProgramWord::Undo),
             "q" | "quit" | "exit" => Some(ProgramWord::Quit),
             word => {
                 let lang = Lang::ALL.into_iter().find(|lang| lang.name() == word);

@@ -20,6 +20,8 @@ pub(super) struct Replies {
     is_reading: bool,
     /// The number of lines below the visible ones.
     scroll: u16,
+    /// Whether the user has sent a command since choosing the figure.
+    pub is_fresh: bool,
     /// Whether the reply to the latest line has yet to arrive.
     pub is_awaited: bool,
     /// Whether that reply has yet to be shown from its first line.

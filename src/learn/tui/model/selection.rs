@@ -59,7 +59,7 @@ impl Model {
     pub(super) fn step_row(&mut self, towards: Towards) {
         let Some(list) = self.list() else { return };
         let neighbour = if towards == Towards::Next { list.next } else { list.previous };
-        if let Some(id) = neighbour {
+        if let Some(id) = neighbour.or(list.selected) {
             self.select_row(id);
         }
     }

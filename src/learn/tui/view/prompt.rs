@@ -83,8 +83,11 @@ fn keys(m: &Model) -> Vec<FooterKey> {
         if m.figure() == MainFigure::Node {
             keys.push(key("[ ]", localized("node", "换节点")));
         } else if m.figure() != MainFigure::Beliefs {
-            let has_row = m.time_of_row().is_some();
-            keys.extend(has_row.then(|| key("enter", localized("go there", "跳到那里"))));
+            if m.time_of_row().is_some() {
+                keys.push(key("enter", localized("go there", "跳到那里")));
+            } else if !m.is_sandbox() {
+                keys.push(key("enter", localized("next", "下一步")));
+            }
             keys.push(key("/", localized("find", "查找")));
         }
     } else if m.is_sandbox() {
