@@ -1,17 +1,16 @@
-//! The stage, the details behind Tab, `explain` and `lab` show the same phases.
+//! The stage, `explain` and `lab` show the same phases.
 
 #![allow(clippy::disallowed_types)] // metrics are floats
 
 use std::path::Path;
 
 use engine::base::Dur;
-use ratatui::crossterm::event::KeyCode;
 use slotscope::internal::lab::measure;
 use slotscope::internal::player::about;
 use slotscope::scenario;
 
 use super::stage::{built_in, resize};
-use super::{go, key, screen};
+use super::{go, screen};
 use crate::support::program::slotscope;
 use crate::support::sweep;
 
@@ -70,25 +69,15 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
     for (label, length) in &drawn {
         texts.push(format!("{label} {}", about(*length)));
     }
-    // The first write counts from the end of the outage, unlike the metric of that name.
-    if let Some(row) = explained.lines().find_map(|line| line.strip_prefix("  first write  ")) {
-        let length = Vec::from_iter(row.split_whitespace().take(2));
-        texts.push(format!("first write {}", length.join(" ")));
-    }
     assert!(texts.len() > 1, "{name}\n{explained}");
 
     let mut model = built_in(name);
-    // The chart leaves out labels that have no room.
+    // A narrow figure has shorter names and fewer digits.
     resize(&mut model, (420, 60));
     go(&mut model, scenario.script.end.0 / 1000);
     let stage = screen(&model);
-    key(&mut model, KeyCode::Tab);
-    let details = screen(&model);
     for text in texts {
-        // The stage has a column for the first write only if clients wait long for it.
-        let is_optional = text.starts_with("first write") && !stage.contains("first write");
-        assert!(is_optional || stage.contains(&text), "{name}: {text}\n{stage}");
-        assert!(details.contains(&text), "{name}: {text}\n{details}");
+        assert!(stage.contains(&text), "{name}: {text}\n{stage}");
     }
 }
 

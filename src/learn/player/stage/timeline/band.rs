@@ -72,27 +72,29 @@ pub(super) fn spans(
     let mut from = 0;
     for (index, &(band, _)) in bands.iter().enumerate().filter(|(_, (it, _))| it.from <= now) {
         let next = bands.get(index + 1);
-        let end = next.map_or(width, |(_, column)| *column).max(from);
+        // The state before the first moment of a figure needs neither room nor a word.
+        let is_hidden = index == 0 && next.is_some_and(|(_, column)| *column == 0);
+        let is_notable = band.tone.is_notable() && !is_hidden;
+        let least = (from + u16::from(is_notable)).min(width);
+        let end = next.map_or(width, |(_, column)| *column).max(least);
+        let is_over = next.is_some_and(|(next, _)| next.from <= now);
+        let to = if is_over { end } else { now_column.max(from + 1).min(end) };
         let forms = &band.label.forms;
-        let room = end - from;
         let earlier = unnamed.and_then(|earlier| earlier.label.forms.last());
         let earlier = earlier.filter(|word| !forms.iter().any(|form| form.contains(*word)));
         let sequels =
             earlier.iter().flat_map(|word| forms.iter().map(move |it| format!("{word} → {it}")));
-        let mut label = first_fitting(sequels.chain(forms.iter().cloned()), room.saturating_sub(2));
+        let all_forms = sequels.chain(forms.iter().cloned());
+        let mut label = first_fitting(all_forms, (to - from).saturating_sub(2));
         if label.is_empty() {
-            label = first_fitting(forms.last().cloned(), room.saturating_sub(1));
+            label = first_fitting(forms.last().cloned(), (end - from).saturating_sub(1));
         }
-        // The state before the first moment of a figure has no room, and needs no word.
-        let is_unnamed = band.tone.is_notable() && (index > 0 || room > 0);
         if !label.is_empty() {
             unnamed = None;
-        } else if is_unnamed && unnamed.is_none_or(|it| it.tone.weight() <= band.tone.weight()) {
+        } else if is_notable && unnamed.is_none_or(|it| it.tone.weight() <= band.tone.weight()) {
             unnamed = Some(band);
         }
-        if room > 0 {
-            let is_over = next.is_some_and(|(next, _)| next.from <= now);
-            let to = if is_over { end } else { now_column.clamp(from + 1, end) };
+        if end > from {
             let meaning = forms.first().cloned().unwrap_or_default();
             spans.push(LaneSpan { from, to, label, meaning, tone: band.tone });
         }

@@ -102,6 +102,14 @@ impl FailoverLayout {
                     stop = self.spacing.push(Some(at), requests.any(|request| request.at == at));
                 }
                 bands[index].1 = Some(stop);
+                // A client's loss belongs below the state that has caused it, however brief that was.
+                if self.groups[lane].part == Part::Client && !hides && index > 0 {
+                    let first = self.spacing.around(SimTime(at.0.saturating_sub(together.0))).end;
+                    let is_later = bands[index - 1].1 < Some(first);
+                    if bands[index].0.tone == Tone::Harm && is_later {
+                        bands[index].1 = Some(stop.min(first));
+                    }
+                }
             }
         }
         self.spacing.push(None, false);
@@ -173,7 +181,7 @@ impl Scene<'_> {
                 let own = self.client_bands_of_failover(&group.hosts, time, victim, promoted, cue);
                 self.with_network_faults(own, &group.hosts, &histories, shown_until)
             } else {
-                self.node_bands(&group.hosts, &histories)
+                self.node_bands(&group.hosts, &histories, cue.room)
             };
             bands.push(self.abridged(lane).into_iter().map(|band| (band, None)).collect());
         }

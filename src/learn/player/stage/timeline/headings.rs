@@ -23,7 +23,7 @@ impl Scene<'_> {
         let mut forms = self.outcome_forms(story);
         let shortest = forms.last().cloned();
         for form in &mut forms {
-            *form = tr!(lang, "at {clock}: {form}", "（{clock}）{form}");
+            *form = tr!(lang, "at {clock}: {form}", "始于 {clock}：{form}");
         }
         forms.extend(shortest);
         Phrase::of(forms, Ink::Text)
@@ -44,12 +44,18 @@ impl Scene<'_> {
             }
             let time = brief(self.now().since(began));
             return vec![
-                tr!(lang, "{old} is not replaced after {time}", "{old} 过了 {time} 仍未被接替"),
-                tr!(lang, "{old} is not replaced", "{old} 未被接替"),
+                tr!(
+                    lang,
+                    "{old} is not yet replaced, after {time}",
+                    "{old} 过了 {time} 尚未被接替"
+                ),
+                tr!(lang, "{old} is not yet replaced", "{old} 尚未被接替"),
             ];
         };
         let new = self.name(promotion.winner);
-        let short = if promotion.milestones.is_manual {
+        let short = if promotion.milestones.is_manual && promotion.milestones.asked.is_none() {
+            tr!(lang, "{new} replaced {old} by TAKEOVER", "{new} 用 TAKEOVER 接替了 {old}")
+        } else if promotion.milestones.is_manual {
             tr!(lang, "{new} replaced {old} by command", "{new} 按命令接替了 {old}")
         } else {
             tr!(lang, "{new} replaced {old}", "{new} 接替了 {old}")

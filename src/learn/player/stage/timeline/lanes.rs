@@ -203,7 +203,13 @@ impl Scene<'_> {
             } else {
                 Part::Replica
             };
-            let role = if self.is_node(host) { 1 + columns(self.role(part, 1)) } else { 0 };
+            let role = if self.is_node(host) {
+                1 + columns(self.role(part, 1))
+            } else if self.is_about_reads(&[host]) {
+                1 + columns(&self.client_activity(&[host]))
+            } else {
+                0
+            };
             widest = widest.max(name + role);
         }
         widest + if room.columns < WIDE { 1 } else { 2 }
@@ -255,7 +261,12 @@ impl Scene<'_> {
 
     /// Returns the bands of a lane. If nodes share it, a band begins when the first of them takes up
     /// its activity, and names those that have done so by its end.
-    pub(super) fn node_bands(&self, nodes: &[usize], histories: &Histories<'_, '_>) -> Vec<Band> {
+    pub(super) fn node_bands(
+        &self,
+        nodes: &[usize],
+        histories: &Histories<'_, '_>,
+        room: FigureRoom,
+    ) -> Vec<Band> {
         let own = Vec::from_iter(nodes.iter().map(|&node| lasting(histories.of(node))));
         let times = BTreeSet::from_iter(own.iter().flatten().map(|(at, _)| *at));
         let mut states: Vec<LaneState> = Vec::new();
@@ -270,11 +281,11 @@ impl Scene<'_> {
                 None => states.push(state),
             }
         }
-        (0..states.len()).map(|index| self.band(&states, index, nodes.len())).collect()
+        (0..states.len()).map(|index| self.band(&states, index, nodes.len(), room)).collect()
     }
 
     /// Names everything in the longer forms of the label, and only what is new in the shorter ones.
-    fn band(&self, states: &[LaneState], index: usize, lane_size: usize) -> Band {
+    fn band(&self, states: &[LaneState], index: usize, lane_size: usize, room: FigureRoom) -> Band {
         let state = &states[index];
         // The first state of a failover is that before its fault, and is mostly hidden.
         let previous =
@@ -296,17 +307,18 @@ impl Scene<'_> {
             parts.push((with_subject(self.fault_forms(fault), hosts), fault.tone()));
         }
         if let Some((activity, hosts)) = &state.activity {
-            let own = self.activity_forms(*activity, hosts.len() > 1);
+            let mut own = self.activity_forms(*activity, hosts.len() > 1);
+            // The title names the master, so a narrow figure has the same short word in each lane.
+            if activity.is_opinion() && room.columns < WIDE {
+                own.drain(..own.len() - 1);
+            }
             let mut forms = with_subject(own.clone(), hosts);
             let tone = self.activity_tone(*activity, hosts.first().copied().unwrap_or_default());
             // Voters take the same steps, so it does not matter much which of them was first.
-            if matches!(
-                activity,
-                Activity::Suspects(_) | Activity::Condemns(_) | Activity::Voted(_)
-            ) {
+            if activity.is_opinion() || matches!(activity, Activity::Voted(_)) {
                 forms.extend(own.last().cloned());
             }
-            if previous.is_some_and(|it| it.activity() != Some(*activity)) && tone != Tone::Calm {
+            if previous.is_some_and(|it| it.activity() != Some(*activity)) {
                 news.get_or_insert(parts.len());
             }
             parts.push((forms, tone));
@@ -323,7 +335,12 @@ impl Scene<'_> {
         if parts.len() > 1 {
             let longest = parts.iter().filter_map(|(forms, _)| forms.first().map(String::as_str));
             let shortest = parts.iter().filter_map(|(forms, _)| forms.last().map(String::as_str));
-            forms.extend([Vec::from_iter(longest).join(AND), Vec::from_iter(shortest).join(AND)]);
+            forms.push(Vec::from_iter(longest).join(AND));
+            // A new fault is described in full rather than beside a role that has not changed.
+            let (_, last_tone) = parts[parts.len() - 1];
+            if last_tone != Tone::Calm || news == Some(parts.len() - 1) {
+                forms.push(Vec::from_iter(shortest).join(AND));
+            }
         } else if let Some(next) = states.get(index + 1).filter(|next| next.from <= self.now())
             && index > 0
             && state.faults.keys().any(|it| it.halts() && !next.faults.contains_key(it))

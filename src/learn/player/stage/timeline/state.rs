@@ -131,6 +131,11 @@ impl Fault {
 }
 
 impl Activity {
+    /// Whether it is a voter's opinion of the master that has failed.
+    pub fn is_opinion(self) -> bool {
+        matches!(self, Activity::Waits(_) | Activity::Suspects(_) | Activity::Condemns(_))
+    }
+
     /// Whether it is not worth a word beside a fault.
     pub fn is_idle(self) -> bool {
         use Activity::{Hears, Running, Waits, Watches};
@@ -246,14 +251,15 @@ impl Scene<'_> {
         };
         match activity {
             Activity::Running => vec![tr!(lang, "running", "运行中"), tr!(lang, "up", "运行")],
-            Activity::Watches(node) if is_plural => of(tr!(lang, "watch", "监控"), node),
-            Activity::Watches(node) => of(tr!(lang, "watches", "监控"), node),
-            Activity::Hears(node) => of(verb("hear", "连得上"), node),
+            Activity::Watches(node) => {
+                let word = if is_plural { "watch" } else { "watches" };
+                vec![tr!(lang, "{word} {}", "监控 {}", self.name(node))]
+            }
+            Activity::Hears(node) => {
+                vec![format!("{} {}", verb("hear", "连得上"), self.name(node))]
+            }
             Activity::Waits(node) => for_node(verb("wait", "等待"), node),
-            Activity::Copies(node) => vec![
-                tr!(lang, "copy of {}", "{} 的副本", self.name(node)),
-                tr!(lang, "copy", "副本"),
-            ],
+            Activity::Copies(node) => vec![tr!(lang, "copy of {}", "{} 的副本", self.name(node))],
             Activity::Demoted(node) => vec![
                 tr!(lang, "replica of {}", "{} 的从节点", self.name(node)),
                 tr!(lang, "replica", "从节点"),
@@ -279,11 +285,10 @@ impl Scene<'_> {
                 let flag = if self.is_cluster() { "FAIL" } else { "ODOWN" };
                 vec![format!("{} {} {flag}", verb("mark", "判定"), self.name(node)), flag.into()]
             }
-            Activity::Denied(node) => for_node(tr!(lang, "no vote", "不投给"), node),
+            Activity::Denied(node) => for_node(tr!(lang, "no vote", "不投票"), node),
             Activity::GaveUp(defeat) => {
                 let reason = defeat.reason().get(lang);
-                let word = tr!(lang, "gave up", "放弃");
-                vec![tr!(lang, "{word}: {reason}", "{word}：{reason}"), reason.into(), word]
+                vec![tr!(lang, "{reason}: gave up", "{reason}：放弃"), reason.into()]
             }
             Activity::Voted(node) => vec![
                 tr!(lang, "voted for {}", "已投给 {}", self.name(node)),

@@ -90,7 +90,7 @@ impl Scene<'_> {
                 let own = self.client_bands(&group.hosts, time.start, time.end, cue);
                 self.with_network_faults(own, &group.hosts, histories, self.now().min(time.end))
             } else {
-                self.node_bands(&group.hosts, histories)
+                self.node_bands(&group.hosts, histories, cue.room)
             };
             bands.retain(|band| band.from <= self.now());
             let placed = Vec::from_iter(bands.iter().map(|band| (band, column(band.from))));

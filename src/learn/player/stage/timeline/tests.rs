@@ -1,1 +1,0 @@
-//! Judges the lanes by the state of the world.
