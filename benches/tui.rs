@@ -158,12 +158,12 @@ fn is_at_dial(player: &LessonPlayer) -> bool {
 fn lesson(scenario: &Scenario) -> (Duration, Duration) {
     const MOST_NOTCHES: usize = 8;
     let theme = Theme::new(Depth::True);
-    let player =
-        LessonPlayer::new(scenario, scenario.seed, library::count(), Lang::En, theme, LESSON_SIZE);
+    let player = LessonPlayer::new(scenario, scenario.seed, Lang::En, theme);
     let mut player = player.expect("a lesson");
+    player.update(Msg::resize(LESSON_SIZE));
     let mut longest_frame = Duration::ZERO;
     let mut longest_turn = Duration::ZERO;
-    while player.stage != Stage::Exercise {
+    while player.current_stage() != Stage::Exercise {
         if !player.model.playing {
             // Enter counts only a moment after the run has stopped.
             player.update(Msg::Tick(Dur::secs(1)));
@@ -235,7 +235,7 @@ fn protection() -> bool {
              rate = 100\n[[step]]\nat = '1s'\n{step}\n"
         );
         let scenario = scenario::parse(name, &text, Path::new("")).expect("a scenario");
-        let mut m = Home::new(model(&scenario), &[]).model;
+        let mut m = model(&scenario);
         let end = m.end();
         slices_after_seek(&mut m, end);
         let mut best = (Duration::MAX, Duration::MAX);
@@ -292,11 +292,10 @@ fn check_seeks(scenario: &Scenario) -> bool {
     let median = times[times.len() / 2];
     let worst = times[times.len() - 1];
     println!(
-        "\n10 minutes of six nodes with a client: run in {} ms; {} events, {} checkpoints; {} MiB \
+        "\n10 minutes of six nodes with a client: run in {} ms; {} events; {} MiB \
          of the process, {before} MiB before",
         ran.as_millis(),
         m.record().len(),
-        m.timeline().checkpoints(),
         resident_mib(),
     );
     assert!(m.end() >= formed + Dur::secs(600));

@@ -121,9 +121,7 @@ pub mod tui {
         wrap::width,
     };
     pub use crate::learn::tui::session::{AnyScreen, Session};
-    pub use crate::learn::tui::{
-        Msg, home::Home, library::Library, press, show, theme::Palette, update, view,
-    };
+    pub use crate::learn::tui::{Msg, library::Library, press, show, theme::Palette, update, view};
     pub use crate::scenario::console::steps::line;
     pub use crate::scenario::lesson::main_figure::MainFigure;
 }

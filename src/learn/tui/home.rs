@@ -1,5 +1,5 @@
-//! The home screen. It shows a running cluster to experiment with, and suggests the learner's next
-//! lesson or, after a failover or a loss, the lesson about that.
+//! What a sandbox suggests: the learner's next lesson or, after a failover or a loss, the lesson
+//! about that.
 
 use super::model::Model;
 use super::picker::Entry;
@@ -60,17 +60,5 @@ impl Model {
         let kind = line.strip_suffix("/sandbox").unwrap_or(line);
         let mut sandboxes = self.navigation.offers.sandboxes.iter();
         sandboxes.find(|(word, _)| word.eq_ignore_ascii_case(kind)).map(|(_, entry)| *entry)
-    }
-}
-
-pub struct Home {
-    pub model: Model,
-}
-
-impl Home {
-    /// Creates the home screen for a cluster. Lessons are suggested from `entries`.
-    pub fn new(mut model: Model, entries: &[Entry]) -> Home {
-        model.navigation.offers = Offers::new(entries);
-        Home { model }
     }
 }

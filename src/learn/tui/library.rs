@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
-use super::home::{Home, Offers};
+use super::home::Offers;
 use super::lesson::progress::{self, Progress};
 use super::lesson::{Keeper, LessonPlayer};
 use super::session::{AnyScreen, Catalog};
@@ -57,7 +57,7 @@ impl Library {
     pub fn home(&self) -> Result<AnyScreen, Error> {
         let scenario = Scenario::load(Path::new(HOME_SCENARIO))?;
         let model = self.player(&scenario, scenario.seed);
-        Ok(AnyScreen::Home(Box::new(Home::new(model, &self.entries()))))
+        Ok(AnyScreen::Run(Box::new(model)))
     }
 
     /// Returns the screen for a lesson or scenario.

@@ -6,7 +6,7 @@
 use ratatui::Frame;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
 
-use super::home::{Home, Offers};
+use super::home::Offers;
 use super::model::{Model, Msg, update};
 use super::picker::{Entry, List};
 use super::view::view;
@@ -50,7 +50,6 @@ pub(crate) enum ScreenRequest {
 }
 
 pub enum AnyScreen {
-    Home(Box<Home>),
     /// The list of lessons and scenarios.
     List(Box<List>),
     /// The player, running a scenario.
@@ -63,7 +62,6 @@ pub enum AnyScreen {
 impl AnyScreen {
     fn screen(&self) -> &dyn Screen {
         match self {
-            AnyScreen::Home(s) => &s.model,
             AnyScreen::List(s) => &**s,
             AnyScreen::Run(s) => &**s,
             AnyScreen::Lesson(s) => &**s,
@@ -73,7 +71,6 @@ impl AnyScreen {
 
     fn set_lang(&mut self, lang: Lang) {
         match self {
-            AnyScreen::Home(home) => home.model.lang = lang,
             AnyScreen::List(list) => list.lang = lang,
             AnyScreen::Run(model) => model.lang = lang,
             AnyScreen::Lesson(player) => {
@@ -86,7 +83,6 @@ impl AnyScreen {
 
     fn screen_mut(&mut self) -> &mut dyn Screen {
         match self {
-            AnyScreen::Home(s) => &mut s.model,
             AnyScreen::List(s) => &mut **s,
             AnyScreen::Run(s) => &mut **s,
             AnyScreen::Lesson(s) => &mut **s,
@@ -278,9 +274,6 @@ impl Session {
         }
         let left = self.screens.pop();
         match self.screens.last_mut() {
-            Some(AnyScreen::Home(home)) => {
-                home.model.navigation.offers = Offers::new(&self.catalog.entries())
-            }
             Some(AnyScreen::Run(model)) => {
                 model.navigation.offers = Offers::new(&self.catalog.entries())
             }

@@ -7,7 +7,6 @@ use engine::base::Lang;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use rayon::prelude::*;
 use slotscope::internal::scenario::library;
-use slotscope::internal::tui::Home;
 use slotscope::internal::tui::{Msg, update};
 use slotscope::scenario;
 use slotscope::scenario::Scenario;
@@ -24,8 +23,7 @@ const LARGE: (u16, u16) = (120, 36);
 fn stage(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::True);
     let end = Some(scenario.script.end);
-    let player = Model::new(scenario.plan.clone(), scenario.seed, end, theme, SMALL);
-    let mut model = Home::new(player, &[]).model;
+    let mut model = Model::new(scenario.plan.clone(), scenario.seed, end, theme, SMALL);
     settle(&mut model);
     model
 }

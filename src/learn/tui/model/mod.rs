@@ -79,11 +79,11 @@ pub struct Model {
     pub node: usize,
     pub playing: bool,
     /// The playback speed, as an index into [`SPEEDS`].
-    pub speed: usize,
+    pub(super) speed: usize,
     /// The time at which playback stops, if any.
     pub hold: Option<SimTime>,
     /// Whether narration is hidden because a lesson shows it.
-    pub(crate) muted: bool,
+    pub(super) muted: bool,
     /// The scenario's source file, which is required to save the run.
     pub source: Option<crate::scenario::Source>,
     /// Gives typed commands the stand-ins of the scenario.
@@ -96,9 +96,9 @@ pub struct Model {
     pub quit: bool,
 
     /// What a lesson asks of the stage.
-    pub(crate) cue: Cue,
+    pub(super) cue: Cue,
     /// Whether nothing travels over the stage while the run plays.
-    pub(crate) is_still: bool,
+    pub(super) is_still: bool,
     pub(crate) navigation: Navigation,
     pub(crate) coach: Coach,
     /// The user's own run, while this player replays its faults with a change.
