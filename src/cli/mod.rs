@@ -52,6 +52,7 @@ mod servers;
 mod signature;
 pub mod slot;
 mod stored_trial;
+mod sweep;
 mod typed;
 mod unused;
 mod usage_error;

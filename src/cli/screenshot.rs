@@ -1,5 +1,6 @@
 //! Sets up the player for a picture of its screen.
 
+use super::sweep::SweptPair;
 use crate::learn::tui::cast::settle;
 use crate::learn::tui::theme::Theme;
 use crate::learn::tui::{self, Model, SMALLEST, text};
@@ -16,6 +17,23 @@ pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16
     let mut model = Model::of(scenario, seed, theme, size);
     model.limit_checkpoints(CHECKPOINT_BYTES);
     model
+}
+
+/// Returns the player of a scenario or, with a sweep, of its two runs, once it has no more to do.
+pub(super) fn settled_player(
+    scenario: &Scenario,
+    sweep: Option<&SweptPair>,
+    new_player: impl Fn(&Scenario) -> Model,
+) -> Result<Model, Error> {
+    let mut model = new_player(scenario);
+    if let Some(SweptPair { scenarios: [_, second], settings }) = sweep {
+        model = model.beside(new_player(second), settings.clone());
+    }
+    settle(&mut model);
+    if sweep.is_some() && !model.is_comparing() {
+        return Err(Error::new(model.note.unwrap_or_default()));
+    }
+    Ok(model)
 }
 
 /// Presses the keys of `--keys`. Text must end with a newline, because it is a command.

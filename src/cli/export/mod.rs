@@ -13,6 +13,7 @@ use super::options::parse_lang;
 use super::output;
 use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
+use super::sweep::{SweepOption, SweptPair};
 use crate::learn::web::{Session, page};
 use crate::scenario::{self, Directives, Scenario, Secrets, Source, lesson::Lang};
 use crate::support::files::{path_error, replace_file, shell_quote};
@@ -70,6 +71,8 @@ pub struct ExportArgs {
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
+    sweep: SweepOption,
+    #[command(flatten)]
     picture: picture::PictureArgs,
 }
 
@@ -78,6 +81,9 @@ pub fn run(args: &ExportArgs) -> ExitCode {
 }
 
 fn export(args: &ExportArgs) -> Result<(), Error> {
+    if let Some(sweep) = args.sweep.load(&args.file, &args.overrides)? {
+        return export_sweep(args, &sweep);
+    }
     let load = |source| -> Result<Scenario, Error> {
         Ok(Scenario::read(&args.overrides.apply(source, Directives::Known)?, Directives::Known)?)
     };
@@ -93,7 +99,7 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     }
     let mut receipt = Receipt::new();
-    args.picture.draw(&scenario, source, seed, lang, &mut receipt)?;
+    args.picture.draw(&scenario, None, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
         write_output(path, &web_page(&scenario, seed, lang)?)?;
         receipt.add_file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
@@ -106,6 +112,32 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         let is_secret = source.secrets.are_known();
         write_deployment(dir, &load(with_true_secrets)?, is_secret, seed, &mut receipt.report)?;
     }
+    receipt.show()
+}
+
+fn export_sweep(args: &ExportArgs, sweep: &SweptPair) -> Result<(), Error> {
+    let outputs = [("--html", &args.html), ("--site", &args.site), ("--deploy", &args.deploy)];
+    if let Some((option, _)) = outputs.iter().find(|(_, path)| path.is_some()) {
+        return Err(error!(
+            "{option} saves one run, but --sweep makes two",
+            "{option} 只能保存一次运行，而 --sweep 会产生两次"
+        )
+        .with_help(text!(
+            "draw both with --svg, --cast or --animation, or choose one value with --set. \
+             `slotscope play --browser --sweep ...` shows both in a browser",
+            "请用 --svg、--cast 或 --animation 画出两次运行，或用 --set 选一个取值。\
+             `slotscope play --browser --sweep ...` 可以在浏览器里对比"
+        )));
+    }
+    let [first, _] = &sweep.scenarios;
+    note_ignored_directives(first);
+    args.picture.destinations().check()?;
+    for scenario in &sweep.scenarios {
+        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
+    }
+    let seed = args.seed.unwrap_or(first.seed);
+    let mut receipt = Receipt::new();
+    args.picture.draw(first, Some(sweep), seed, args.lang.unwrap_or_default(), &mut receipt)?;
     receipt.show()
 }
 

@@ -10,7 +10,8 @@ use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::options::parse_palette;
 use crate::cli::output;
 use crate::cli::receipt::{Receipt, write_output};
-use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys};
+use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys, settled_player};
+use crate::cli::sweep::SweptPair;
 use crate::learn::tui::cast::{self, Recording, settle};
 use crate::learn::tui::home::Offers;
 use crate::learn::tui::library::Library;
@@ -18,8 +19,8 @@ use crate::learn::tui::picture::Animation;
 use crate::learn::tui::session::Catalog;
 use crate::learn::tui::theme::{Depth, Palette, Theme};
 use crate::learn::tui::{Model, picture, text};
+use crate::scenario::Scenario;
 use crate::scenario::lesson::{Lang, former_panels, main_figure::MainFigure};
-use crate::scenario::{Scenario, Source};
 use crate::support::files;
 use crate::support::report::grouped;
 use engine::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
@@ -47,12 +48,13 @@ pub(super) struct PictureArgs {
         "生成 SVG 动画。动画从零时刻开始，其他选项在 --at 指定的时刻生效"
     ))]
     animation: Option<PathBuf>,
-    #[arg(long, value_name = "TIME", default_value = "0", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     #[arg(help = tr!(
-        "Time of the picture or start of the recording, such as 12 or 250ms",
-        "图片的时刻或录像的起点，例如 12 或 250ms"
+        "Time of the picture or start of the recording, such as 12 or 250ms [default: 0, or \
+         the end for a picture of a sweep]",
+        "图片的时刻或录像的起点，例如 12 或 250ms [默认：0；--sweep 的图片默认取结束时]"
     ))]
-    at: String,
+    at: Option<String>,
     #[arg(long, value_name = "FIGURE", help = tr!(
         "Figure under the map: failover, events, beliefs, packets or node [default: failover]",
         "槽分布图下方的图：failover、events、beliefs、packets 或 node [默认：failover]"
@@ -126,7 +128,7 @@ impl PictureArgs {
     pub(super) fn draw(
         &self,
         scenario: &Scenario,
-        source: &Source,
+        sweep: Option<&SweptPair>,
         seed: u64,
         lang: Lang,
         receipt: &mut Receipt,
@@ -137,21 +139,26 @@ impl PictureArgs {
         let size = parse_size(&self.size)?;
         self.check_limits(scenario)?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
+        if sweep.is_some() {
+            self.check_options_for_two_runs()?;
+        }
         let new_player = || {
-            let mut model = new_model(scenario, seed, theme, size).with_coach(source);
-            model.lang = lang;
-            model.source = Some(source.clone());
-            model.secrets = source.secrets.clone();
-            settle(&mut model);
-            model
+            settled_player(scenario, sweep, |scenario| {
+                let source = &scenario.source;
+                let mut model = new_model(scenario, seed, theme, size).with_coach(source);
+                model.lang = lang;
+                model.source = Some(source.clone());
+                model.secrets = source.secrets.clone();
+                model
+            })
         };
         if let Some(out) = &self.animation {
-            let mut model = new_player();
+            let mut model = new_player()?;
             model.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
             write_output(out, &lang.scope(|| self.animate(model))?)?;
             receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }
-        let mut model = new_player();
+        let mut model = new_player()?;
         self.prepare(&mut model)?;
         if let Some(out) = &self.svg {
             write_output(out, &lang.scope(|| picture::picture(&model)))?;
@@ -165,6 +172,23 @@ impl PictureArgs {
             );
         }
         Ok(())
+    }
+
+    fn check_options_for_two_runs(&self) -> Result<(), Error> {
+        let options = [
+            ("--do", !self.lines.is_empty()),
+            ("--view", self.view.is_some()),
+            ("--as", self.observer.is_some()),
+            ("--node", self.node.is_some()),
+        ];
+        let Some((option, _)) = options.iter().find(|(_, is_given)| *is_given) else {
+            return Ok(());
+        };
+        Err(error!(
+            "{option} applies to one run, but --sweep makes two",
+            "{option} 只适用于一次运行，而 --sweep 会产生两次"
+        )
+        .with_help(text!("choose one value with --set", "请用 --set 选一个取值")))
     }
 
     fn check_limits(&self, scenario: &Scenario) -> Result<(), Error> {
@@ -193,7 +217,7 @@ impl PictureArgs {
 
     /// Returns how long the run must last, counted from the formation of the deployment.
     fn run_length(&self, scenario: &Scenario) -> Result<Dur, Error> {
-        let at = parse_offset("--at", &self.at)?;
+        let at = parse_offset("--at", self.at.as_deref().unwrap_or("0"))?;
         let then = parse_offset("--then", &self.then)?;
         let mut last = at.saturating_add(then.max(0));
         if self.cast.is_some() || self.animation.is_some() {
@@ -208,7 +232,13 @@ impl PictureArgs {
 
     /// Returns the moment of the picture, or the start of the recording.
     fn start(&self, model: &Model) -> Result<SimTime, Error> {
-        parse_moment(model, &self.at).map_err(|error| error.at("--at"))
+        let is_moving = self.cast.is_some() || self.animation.is_some();
+        match &self.at {
+            Some(at) => parse_moment(model, at).map_err(|error| error.at("--at")),
+            None if !model.is_comparing() => Ok(model.branch().formed_at()),
+            None if is_moving => Ok(model.now()),
+            None => Ok(model.end()),
+        }
     }
 
     /// Returns the end of the recording or the animation.

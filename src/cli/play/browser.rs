@@ -4,8 +4,8 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::cli::output;
-use crate::cli::overrides::Overrides;
+use super::PlayArgs;
+use crate::cli::{output, sweep::SweptPair};
 use crate::learn::browser::{Home, PageServer};
 use crate::learn::tui::lesson::progress;
 use crate::learn::web::{Session, page};
@@ -23,28 +23,36 @@ const MAX_SEED: u64 = (1 << 53) - 1;
 pub(super) fn serve(
     file: &Path,
     source: Source,
-    overrides: Overrides,
-    seed: Option<u64>,
+    sweep: Option<SweptPair>,
+    args: &PlayArgs,
     lang: Option<Lang>,
 ) -> Result<(), Error> {
     let file = file.to_path_buf();
+    let overrides = args.overrides.clone();
+    let sweep_option = args.sweep.clone();
+    let seed = args.seed;
     let refresh = Box::new(move |shown: &Source| {
         // A pipe cannot be read again.
         if !file.is_file() {
             return Ok(None);
         }
-        let source = overrides.apply(Source::read(&file, &shown.secrets)?, Directives::Known)?;
-        if source.text == shown.text { Ok(None) } else { home(source, seed).map(Some) }
+        let sweep = sweep_option.load(&file, &overrides)?;
+        let source = match &sweep {
+            Some(sweep) => sweep.scenarios[0].source.clone(),
+            None => overrides.apply(Source::read(&file, &shown.secrets)?, Directives::Known)?,
+        };
+        if source.text == shown.text { Ok(None) } else { home(source, sweep, seed).map(Some) }
     });
-    let server =
-        PageServer::bind(home(source, seed)?, refresh, progress::users_path()).map_err(|e| {
+    let fragment = fragment(seed, lang, sweep.as_ref());
+    let server = PageServer::bind(home(source, sweep, seed)?, refresh, progress::users_path())
+        .map_err(|e| {
             error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
         })?;
     allow_no_new_inputs();
     // A panic ends only the run that has caused it.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
 
-    let address = server.address() + &fragment(seed, lang);
+    let address = server.address() + &fragment;
     let mut report = output::report();
     report.answer(
         Tone::Plain,
@@ -65,21 +73,40 @@ pub(super) fn serve(
     server.serve()
 }
 
-fn home(source: Source, seed: Option<u64>) -> Result<Home, Error> {
+fn home(source: Source, sweep: Option<SweptPair>, seed: Option<u64>) -> Result<Home, Error> {
     let scenario = Scenario::read(&source, Directives::Known)?;
     if seed.unwrap_or(scenario.seed) > MAX_SEED {
         return Err(error!("this seed is too large for a browser", "这个种子对浏览器来说太大了")
             .with_help(text!("choose a --seed up to {MAX_SEED}", "--seed 最大可以是 {MAX_SEED}")));
     }
-    Ok(Home { source, page: page::served(&mut Session::new(scenario, seed, Lang::En))? })
+    Ok(Home {
+        source,
+        sweep: sweep.as_ref().map(SweptPair::sources),
+        page: page::served(&mut Session::new(scenario, seed, Lang::En))?,
+    })
 }
 
 /// Returns the end of an address that passes these options to the page.
-fn fragment(seed: Option<u64>, lang: Option<Lang>) -> String {
+fn fragment(seed: Option<u64>, lang: Option<Lang>, sweep: Option<&SweptPair>) -> String {
     let mut parts = Vec::new();
     parts.extend(seed.map(|seed| format!("seed={seed}")));
     parts.extend(lang.map(|lang| format!("lang={}", lang.name())));
+    for setting in sweep.iter().flat_map(|sweep| &sweep.settings) {
+        parts.push(format!("sweep={}", percent_encoded(&setting.to_string())));
+    }
     if parts.is_empty() { String::new() } else { format!("#{}", parts.join("&")) }
+}
+
+fn percent_encoded(text: &str) -> String {
+    let mut encoded = String::new();
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-._=".contains(&byte) {
+            encoded.push(byte.into());
+        } else {
+            encoded += &format!("%{byte:02X}");
+        }
+    }
+    encoded
 }
 
 /// Starts the first browser of the list in `BROWSER` that exists, or else the system's.

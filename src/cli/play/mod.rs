@@ -15,7 +15,8 @@ use super::options::{parse_palette, resolve_lang};
 use super::output;
 use super::overrides::Overrides;
 use super::receipt::write_output;
-use super::screenshot::{new_model, parse_moment, parse_size, press_keys};
+use super::screenshot::{new_model, parse_moment, parse_size, press_keys, settled_player};
+use super::sweep::{SweepOption, SweptPair};
 use crate::learn::tui::cast::settle;
 use crate::learn::tui::lesson::progress;
 use crate::learn::tui::library::{HOME_SCENARIO, Library};
@@ -45,7 +46,7 @@ pub struct PlayArgs {
     ))]
     browser: bool,
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7999",
-        conflicts_with_all = ["file", "picture", "seed", "set", "version"])]
+        conflicts_with_all = ["file", "picture", "seed", "set", "version", "sweep"])]
     #[arg(help = tr!(
         "Watch the deployment of a running `slotscope serve` whose control port is PORT",
         "观看正在运行的 `slotscope serve`，PORT 是它的控制端口"
@@ -58,6 +59,8 @@ pub struct PlayArgs {
     seed: Option<u64>,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    sweep: SweepOption,
     #[arg(from_global)]
     lang: Option<Lang>,
     #[arg(from_global)]
@@ -177,18 +180,24 @@ fn introduction() -> Report {
 }
 
 fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
-    let mut scenario = args.overrides.load(file, Directives::Known)?;
+    let sweep = args.sweep.load(file, &args.overrides)?;
+    let mut scenario = match &sweep {
+        Some(sweep) => sweep.scenarios[0].clone(),
+        None => args.overrides.load(file, Directives::Known)?,
+    };
     if let Some(out) = &args.picture {
         let seed = args.seed.unwrap_or(scenario.seed);
         Destinations::default().file_or_stdout("--picture", FileKind::Svg, Some(out)).check()?;
-        return write_output(out, &make_picture(args, &scenario, seed)?);
+        return write_output(out, &make_picture(args, &scenario, sweep.as_ref(), seed)?);
     }
     // The player saves runs and turns the dials of lessons by changing this text.
-    scenario.source = args.overrides.apply(scenario.source, Directives::Known)?;
+    if sweep.is_none() {
+        scenario.source = args.overrides.apply(scenario.source, Directives::Known)?;
+    }
     if args.browser {
         // Many people keep their terminals in English, and their browsers in their own language.
         let lang = args.lang.or(Some(resolve_lang(None)).filter(|lang| *lang != Lang::En));
-        return browser::serve(file, scenario.source, args.overrides.clone(), args.seed, lang);
+        return browser::serve(file, scenario.source, sweep, args, lang);
     }
     if !is_terminal() {
         return Err(error!("`play` needs a terminal", "`play` 需要终端").with_help(text!(
@@ -198,7 +207,11 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     }
     let library = library(resolve_lang(args.lang), theme(args.palette)?);
     let seed = args.seed.unwrap_or_else(|| library.seed_for(&scenario));
-    run_session(library.screen(&scenario, seed), library)
+    let screen = match sweep {
+        Some(sweep) => library.comparison(&sweep.scenarios, sweep.settings, seed),
+        None => library.screen(&scenario, seed),
+    };
+    run_session(screen, library)
 }
 
 /// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
@@ -233,12 +246,20 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), Error> {
     run_session(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
 }
 
-fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<String, Error> {
+fn make_picture(
+    args: &PlayArgs,
+    scenario: &Scenario,
+    sweep: Option<&SweptPair>,
+    seed: u64,
+) -> Result<String, Error> {
     let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
-    let mut model = new_model(scenario, seed, theme, parse_size(&args.size)?);
-    model.secrets = scenario.source.secrets.clone();
-    model.lang = args.lang.unwrap_or_default();
-    settle(&mut model);
+    let size = parse_size(&args.size)?;
+    let mut model = settled_player(scenario, sweep, |scenario| {
+        let mut model = new_model(scenario, seed, theme, size);
+        model.secrets = scenario.source.secrets.clone();
+        model.lang = args.lang.unwrap_or_default();
+        model
+    })?;
     if let Some(at) = &args.at {
         let t = parse_moment(&model, at).map_err(|error| error.at("--at"))?;
         model.seek(t);

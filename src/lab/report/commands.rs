@@ -1,7 +1,7 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
-use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
+use crate::lab::experiment::{Grid, SCENARIO, SERVER, Sweep, VERSION_OPTION};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::scenario::{path_in_command, vary::Setting};
@@ -56,12 +56,36 @@ impl Provenance {
 impl Study<'_> {
     /// Returns the command that shows a trial: in the player, unless it ran on real servers.
     pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
+        self.command_without(None, point, seed)
+    }
+
+    /// Returns the index of the only sweep in which two points differ, if the player can show both.
+    pub(super) fn playable_sweep(&self, first: usize, second: usize) -> Option<usize> {
+        let grid = self.results.grid;
+        let differs =
+            |&sweep: &usize| grid.points[first].at[sweep] != grid.points[second].at[sweep];
+        let differing = Vec::from_iter((0..grid.identity.sweeps.len()).filter(differs));
+        let [sweep] = differing[..] else { return None };
+        let is_setting = ![SCENARIO, "seed"].contains(&grid.identity.sweeps[sweep].key.as_str());
+        (is_setting && self.provenance.programs.is_empty()).then_some(sweep)
+    }
+
+    /// Returns the command that plays the trials of two points, which differ only in `sweep`.
+    pub(super) fn comparison_command(&self, points: [usize; 2], sweep: usize, seed: u64) -> String {
+        let grid = self.results.grid;
+        let Sweep { key, values } = &grid.identity.sweeps[sweep];
+        let values = points.map(|point| values[grid.points[point].at[sweep]].as_str()).join(",");
+        let command = self.command_without(Some(key), points[0], seed);
+        format!("{command} --sweep {}={}", shell_quote(key), shell_quote(&values))
+    }
+
+    fn command_without(&self, key: Option<&str>, point: usize, seed: u64) -> String {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
         let mut command = format!("slotscope {verb} {} --seed {seed}", path_in_command(file));
-        for setting in grid.settings(point) {
-            command += &self.provenance.option(&setting);
+        for setting in grid.settings(point).iter().filter(|it| Some(it.key.as_str()) != key) {
+            command += &self.provenance.option(setting);
         }
         command
     }

@@ -4,7 +4,7 @@ use super::conclusion::Conclusion;
 use super::conclusion::Exhibit;
 use super::origin::Origin;
 use super::plots::is_about_requests;
-use super::scorecard::{self, Amount, Role, Row, Side, Strength};
+use super::scorecard::{self, Amount, Role, Row, Strength};
 use super::sheets::{self, Sheet};
 use super::study::Study;
 use super::verdict::{self, Failures, trials};
@@ -201,24 +201,71 @@ pub(super) struct ReplayHint {
 }
 
 /// Suggests replaying the trial with the worst harm, or else the first one that failed.
-pub(super) fn worst_trial(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<ReplayHint> {
-    let (intro, (point, seed)) = match trial_with_worst_harm(study, conclusion) {
-        Some(trial) => (tr!("Replay the worst trial:", "回放最差的一次试验："), trial),
-        None => (
-            tr!("Replay the first trial that failed:", "回放第一次未通过的试验："),
-            first_failed_trial(study)?,
-        ),
+pub(super) fn worst_trial<'a>(
+    study: &'a Study<'_>,
+    conclusion: &Conclusion<'a>,
+) -> Option<ReplayHint> {
+    let Some(worst) = trial_with_worst_harm(study, conclusion) else {
+        let (point, seed) = first_failed_trial(study)?;
+        let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
+        return Some(ReplayHint { intro, command: study.replay_command(point, seed) });
     };
-    Some(ReplayHint { intro, command: study.replay_command(point, seed) })
+    let seed = worst.seed(study);
+    let Some((mildest, sweep)) = worst.mildest_counterpart(study) else {
+        let intro = tr!("Replay the worst trial:", "回放最差的一次试验：");
+        return Some(ReplayHint { intro, command: study.replay_command(worst.point, seed) });
+    };
+    let points = [mildest.min(worst.point), mildest.max(worst.point)];
+    let intro = tr!(
+        "Replay the worst trial beside another value, with the same seed:",
+        "回放最差的一次试验，并与同一种子的另一个取值对比："
+    );
+    Some(ReplayHint { intro, command: study.comparison_command(points, sweep, seed) })
+}
+
+/// The trial with the highest value of a row.
+struct WorstTrial<'a> {
+    row: &'a Row,
+    point: usize,
+    amount: &'a Amount,
+}
+
+impl WorstTrial<'_> {
+    fn seed(&self, study: &Study<'_>) -> u64 {
+        study.results.grid.identity.first_seed.wrapping_add(self.amount.trial)
+    }
+
+    /// Returns the point at which one other value does the least harm with the same seed, and the
+    /// sweep of that value. `None` if no value does less.
+    fn mildest_counterpart(&self, study: &Study<'_>) -> Option<(usize, usize)> {
+        let mut found = None;
+        let mut least = self.amount.value.low();
+        for side in &self.row.sides {
+            if let Some(sweep) = study.playable_sweep(self.point, side.point)
+                && let Some(amount) = side.trials.iter().find(|it| it.trial == self.amount.trial)
+                && amount.value.low() < least
+            {
+                least = amount.value.low();
+                found = Some((side.point, sweep));
+            }
+        }
+        found
+    }
 }
 
 /// Returns the point and the seed of the trial that a report suggests replaying.
 pub(crate) fn suggested_trial(study: &Study<'_>) -> Option<(usize, u64)> {
-    trial_with_worst_harm(study, &Conclusion::of(study)).or_else(|| first_failed_trial(study))
+    match trial_with_worst_harm(study, &Conclusion::of(study)) {
+        Some(worst) => Some((worst.point, worst.seed(study))),
+        None => first_failed_trial(study),
+    }
 }
 
 /// Prefers the harms in which the first sentence finds a difference, and then its other harms.
-fn trial_with_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<(usize, u64)> {
+fn trial_with_worst_harm<'a>(
+    study: &'a Study<'_>,
+    conclusion: &Conclusion<'a>,
+) -> Option<WorstTrial<'a>> {
     if study.blind_spots.contains(&BlindSpot::NeverForms) {
         return None;
     }
@@ -231,9 +278,7 @@ fn trial_with_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Opti
     rows.extend(conclusion.first().exhibits.iter().map(|exhibit| exhibit.row));
     rows.extend(&study.scorecard.rows);
     rows.retain(|row| row.is_judged() && row.role != Role::Cost);
-    let (side, amount) = rows.into_iter().find_map(highest)?;
-    let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
-    Some((side.point, seed))
+    rows.into_iter().find_map(highest)
 }
 
 fn first_failed_trial(study: &Study<'_>) -> Option<(usize, u64)> {
@@ -244,14 +289,14 @@ fn first_failed_trial(study: &Study<'_>) -> Option<(usize, u64)> {
 }
 
 /// Returns the first trial with the highest value of a row, unless that is zero.
-fn highest(row: &Row) -> Option<(&Side, &Amount)> {
+fn highest(row: &Row) -> Option<WorstTrial<'_>> {
     let mut found = None;
     let mut most = 0.0;
     for side in &row.sides {
         for amount in &side.trials {
             if amount.value.low() > most {
                 most = amount.value.low();
-                found = Some((side, amount));
+                found = Some(WorstTrial { row, point: side.point, amount });
             }
         }
     }

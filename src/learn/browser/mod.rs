@@ -27,6 +27,7 @@ pub use self::runs::MAX_RUNS;
 
 use self::http::{Head, Response};
 use self::runs::{Runs, lock};
+use crate::learn::player::comparison::SweptRun;
 use crate::scenario::Source;
 use crate::support::parallel::STACK_BYTES;
 use engine::base::{Error, Lang, tr};
@@ -43,6 +44,8 @@ const OWN_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "[::1]"];
 /// The scenario that the user has named, and the page that opens with it.
 pub(crate) struct Home {
     pub source: Source,
+    /// The two runs of `--sweep`, of which the first has that source.
+    pub sweep: Option<[SweptRun; 2]>,
     pub page: String,
 }
 

@@ -227,6 +227,11 @@ impl Branch {
         self.actions().last().map_or(scripted, |(at, _)| scripted.max(*at + TIME_AFTER_ACTION))
     }
 
+    /// Returns the totals at the time of the last seek.
+    pub fn totals(&self) -> Arc<Totals> {
+        self.accounts.totals(self.current_timeline())
+    }
+
     /// Returns `None` until the end has been found.
     pub fn totals_at_end(&self) -> Option<&Arc<Totals>> {
         self.totals_at_end.as_ref()

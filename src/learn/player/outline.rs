@@ -23,6 +23,7 @@ pub(crate) struct Outline {
     written_seed: u64,
     settings: Vec<String>,
     questions: Vec<Question>,
+    is_narrated: bool,
 }
 
 impl Outline {
@@ -45,7 +46,13 @@ impl Outline {
             written_seed: seed,
             settings: Vec::new(),
             questions: Vec::new(),
+            is_narrated: true,
         }
+    }
+
+    /// Returns the outline for a screen that shows neither narration nor questions.
+    pub fn without_narration(&self) -> Outline {
+        Outline { is_narrated: false, ..self.clone() }
     }
 
     /// Returns the seed and the changed settings, for the header. A sandbox omits its usual seed.
@@ -65,7 +72,8 @@ impl Outline {
     /// Whether the run up to `time` is the one that the scenario's author described.
     pub fn is_as_written(&self, timeline: &Timeline, time: SimTime) -> bool {
         let mut earlier = timeline.actions().iter().take_while(|(at, _)| *at <= time);
-        self.settings.is_empty()
+        self.is_narrated
+            && self.settings.is_empty()
             && timeline.world().seed == self.written_seed
             && !earlier.any(|(_, action)| steps::changes(action))
     }

@@ -9,7 +9,7 @@ use super::lesson::{Keeper, LessonPlayer};
 use super::session::{AnyScreen, Catalog};
 use super::{SMALLEST, model::Model, picker::Entry, theme::Theme};
 use crate::scenario::lesson::{Lang, Text, with_section};
-use crate::scenario::{self, Scenario, library};
+use crate::scenario::{self, Scenario, library, vary::Setting};
 use engine::base::Error;
 
 /// The scenario shown on the home screen.
@@ -71,6 +71,17 @@ impl Library {
                 AnyScreen::Lesson(Box::new(player))
             }
         }
+    }
+
+    /// Returns the screen that plays the two runs of a sweep. A lesson is played as a plain scenario.
+    pub(crate) fn comparison(
+        &self,
+        scenarios: &[Scenario; 2],
+        settings: [Setting; 2],
+        seed: u64,
+    ) -> AnyScreen {
+        let [first, second] = scenarios.each_ref().map(|scenario| self.player(scenario, seed));
+        AnyScreen::Run(Box::new(first.beside(second, settings)))
     }
 
     fn player(&self, scenario: &Scenario, seed: u64) -> Model {

@@ -20,12 +20,12 @@ impl Session {
         })
     }
 
-    fn begin_replay(&mut self, ChangedRun { scenario, from, to }: ChangedRun) -> Value {
+    fn begin_replay(&mut self, ChangedRun { scenario, outline, .. }: ChangedRun) -> Value {
         self.return_to_own_run();
         let mut replay = Session::new(scenario, Some(self.seed), self.lang);
-        replay.end = to;
+        replay.end = outline.end;
         self.own_run = Some(Box::new(self.hand_over_to(replay)));
-        json!({"replay": {"info": self.info(), "text": self.scenario.source.text, "t": from.0}})
+        json!({"replay": {"info": self.info(), "text": self.scenario.source.text, "t": 0}})
     }
 
     fn return_to_own_run(&mut self) {

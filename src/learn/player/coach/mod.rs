@@ -152,6 +152,23 @@ impl Coach {
         Ok(CoachReply::ReturnToOwnRun)
     }
 
+    /// The user looks at their own run, and may [return](Coach::resume_replay) to the changed one.
+    pub fn leave_replay(&mut self) {
+        if let Some(review) = &mut self.review {
+            review.end_replay();
+        }
+    }
+
+    pub fn resume_replay(&mut self) {
+        if let Some(review) = &mut self.review {
+            review.resume_replay();
+        }
+    }
+
+    pub fn is_free_play(&self) -> bool {
+        self.is_free_play
+    }
+
     /// Judges the present moment. Returns the announcement if a challenge has just been reached.
     /// It stays reached, whatever becomes of the run.
     pub fn watch(&mut self, run: WatchedRun<'_>) -> Option<Bilingual> {

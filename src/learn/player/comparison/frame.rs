@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::learn::player::run_bar::RunBar;
 use crate::learn::player::stage::{LandedWrite, Phrase, SlotMap, Span, TimeFigure};
 
 /// Two runs at one time, ready to be drawn. Times are microseconds since each was formed.
@@ -17,7 +18,9 @@ pub(crate) struct ComparisonFrame {
     /// Both runs, or none while they are still being simulated.
     pub runs: Vec<ComparedRun>,
     pub table: Option<ResultTable>,
+    /// Sentences, the most important first.
     pub caption: Vec<Span>,
+    pub bar: Option<RunBar>,
 }
 
 #[derive(Clone, Debug, Serialize)]

@@ -17,6 +17,7 @@ mod caption;
 mod client_bands;
 mod clients;
 mod commands;
+mod compared;
 mod conf;
 mod data_figures;
 mod epochs;

@@ -133,6 +133,7 @@ impl Model {
         self.playback.goal = SeekGoal::Nothing;
         self.stop_rehearsing();
         self.coach.close_review();
+        self.forget_outdated_comparison();
         let now = self.now();
         self.branches.act(now, actions);
         self.derived.invalidate();

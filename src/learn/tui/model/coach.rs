@@ -2,8 +2,8 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
-use super::{Model, time::SeekGoal};
-use crate::learn::player::coach::{ChangedRun, Coach, CoachReply, Menu, line_to_own_run};
+use super::Model;
+use crate::learn::player::coach::{Coach, CoachReply, Menu};
 use crate::scenario::Source;
 use engine::base::{Error, text};
 
@@ -30,9 +30,9 @@ impl Model {
         let reply = self.coach.run_line(line, run, self.source.as_ref())?;
         self.dismiss_prompt();
         match reply {
-            CoachReply::ShowMenu => {}
+            CoachReply::ShowMenu => self.forget_outdated_comparison(),
             CoachReply::Replay(changed) => self.begin_replay(*changed),
-            CoachReply::ReturnToOwnRun => self.return_to_own_run(),
+            CoachReply::ReturnToOwnRun => self.end_replay(),
         }
         self.hold_for_overlay();
         Ok(())
@@ -69,9 +69,6 @@ impl Model {
     fn coach_key_effect(&mut self, key: KeyEvent) -> CoachKey {
         match self.coach.menu(self.lang) {
             Some(menu) => self.menu_key(key, menu),
-            None if key.code == KeyCode::Esc && self.esc_ends_replay() => {
-                CoachKey::Runs(line_to_own_run())
-            }
             None => CoachKey::Ignored,
         }
     }
@@ -96,47 +93,5 @@ impl Model {
             }
         }
         CoachKey::Handled
-    }
-
-    pub(crate) fn esc_ends_replay(&self) -> bool {
-        let is_idle = self.overlay.is_none() && self.prompt.line.is_empty();
-        self.coach.is_replaying() && is_idle && !self.has_something_open()
-    }
-
-    fn begin_replay(&mut self, ChangedRun { scenario, from, to }: ChangedRun) {
-        self.return_to_own_run();
-        let mut replay = Model::of(&scenario, self.seed, self.theme, self.size);
-        replay.outline.end = to;
-        replay.source = Some(scenario.source);
-        replay.secrets = self.secrets.clone();
-        while replay.is_forming() {
-            replay.work(u64::MAX);
-        }
-        let formed = replay.timeline().formed_at().unwrap_or_default();
-        replay.playback.goal = SeekGoal::At(replay.now().max(formed + from));
-        self.own_run = Some(Box::new(self.hand_over_to(replay)));
-    }
-
-    fn return_to_own_run(&mut self) {
-        if let Some(own_run) = self.own_run.take() {
-            self.hand_over_to(*own_run);
-        }
-    }
-
-    /// Puts another run on the screen, and returns the one that was there.
-    fn hand_over_to(&mut self, mut next: Model) -> Model {
-        next.coach = std::mem::take(&mut self.coach);
-        next.navigation = std::mem::take(&mut self.navigation);
-        next.history = std::mem::take(&mut self.history);
-        next.prompt = std::mem::take(&mut self.prompt);
-        next.lang = self.lang;
-        next.theme = self.theme;
-        next.size = self.size;
-        next.is_still = self.is_still;
-        while let Some(key) = self.playback.next_key() {
-            next.playback.queue_key(key);
-        }
-        next.derived.invalidate();
-        std::mem::replace(self, next)
     }
 }

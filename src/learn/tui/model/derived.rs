@@ -30,6 +30,9 @@ impl Model {
         if self.is_forming() {
             return false;
         }
+        if let Some(comparison) = self.shown_comparison() {
+            return !comparison.is_ready();
+        }
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
         let lacks_caption =
             self.wants_snapshot() || self.wants_protection() || self.wants_foresight();
@@ -58,7 +61,9 @@ impl Model {
     }
 
     pub(super) fn work_in_background(&mut self, events: u64) {
-        if self.wants_foresight() {
+        if self.is_comparing() {
+            self.work_on_comparison(events);
+        } else if self.wants_foresight() {
             self.look_ahead(events);
         } else if self.wants_snapshot() {
             self.branch().accounts().prepare_snapshot(self.timeline());
@@ -80,6 +85,10 @@ impl Model {
         }
         self.follow_redirection();
         self.derived.is_current = true;
+        if self.is_comparing() {
+            self.align_compared_runs();
+            return;
+        }
         self.branch_mut().read_trace();
         self.update_narration();
         self.update_picture();

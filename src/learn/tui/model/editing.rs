@@ -74,6 +74,9 @@ impl Model {
 
     /// Inserts text at the cursor. Each line that this completes will run in turn.
     pub(crate) fn paste(&mut self, pasted: &str) {
+        if self.is_comparing() {
+            return;
+        }
         self.derived.invalidate();
         self.coach.close_menu();
         self.note = None;

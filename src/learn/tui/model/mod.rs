@@ -5,6 +5,7 @@ mod actions;
 mod advice;
 mod branching;
 mod coach;
+mod comparison;
 mod derived;
 mod editing;
 mod grow;
@@ -43,6 +44,7 @@ pub use messages::{Msg, press, update};
 pub use overlay::Overlay;
 
 use advice::AdviceState;
+use comparison::ComparisonState;
 use derived::Derived;
 use history::LineHistory;
 use narration::Narration;
@@ -101,8 +103,7 @@ pub struct Model {
     pub(super) is_still: bool,
     pub(crate) navigation: Navigation,
     pub(crate) coach: Coach,
-    /// The user's own run, while this player replays its faults with a change.
-    own_run: Option<Box<Model>>,
+    comparison: ComparisonState,
     branches: Branches,
     outline: Outline,
     /// The open popup, and the lines by which it has been scrolled.
@@ -178,7 +179,7 @@ impl Model {
             narration: Narration::default(),
             navigation: Navigation::default(),
             coach: Coach::default(),
-            own_run: None,
+            comparison: ComparisonState::default(),
             cue: Cue::default(),
             is_still: false,
         }

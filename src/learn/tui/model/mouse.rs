@@ -44,6 +44,7 @@ impl Model {
             Some(Control::Tab(figure)) => self.show_figure(figure),
             Some(Control::Row(id)) => self.select_row(id),
             Some(Control::Time(time)) => self.seek_since_formed(time),
+            None if self.is_comparing() => {}
             None => self.click_cast(at),
         }
     }

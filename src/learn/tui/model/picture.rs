@@ -155,7 +155,8 @@ impl Model {
 
     /// Finds out how far the run must be simulated for the picture of this moment.
     pub(super) fn note_foresight(&mut self) {
-        self.picture.foresight = if self.is_waiting() { None } else { self.scene().foresight() };
+        self.picture.foresight =
+            if self.is_waiting() || self.is_comparing() { None } else { self.scene().foresight() };
     }
 
     pub(super) fn wants_foresight(&self) -> bool {
@@ -171,12 +172,14 @@ impl Model {
 
     /// Returns the speed that suits the situation, unless the user has chosen one.
     pub(super) fn automatic_speed(&self) -> Option<Speed> {
-        (self.speed == REAL_TIME).then_some(self.picture.speed)
+        let speed = self.shown_comparison().map_or(self.picture.speed, |it| it.speed());
+        (self.speed == REAL_TIME).then_some(speed)
     }
 
     /// Returns the pace of the failover that sets the speed, if one does.
     pub(crate) fn pace(&self) -> Option<Pace> {
-        let is_paced = self.speed == REAL_TIME && self.playback.awaited.is_none();
+        let is_paced =
+            self.speed == REAL_TIME && self.playback.awaited.is_none() && !self.is_comparing();
         self.picture.pace.filter(|pace| is_paced && pace.until > self.now())
     }
 

@@ -50,9 +50,10 @@ impl Model {
             Action::Review => self.tell_coach(coach::REVIEW),
             Action::Challenges => self.tell_coach(coach::CHALLENGES),
             Action::NextBranch => self.next_branch(),
-            Action::Compare => {}
+            Action::Compare => self.compare(),
             Action::Save => self.begin_line("save "),
             Action::Help => self.open_overlay(Overlay::Help),
+            Action::Close if self.esc_returns_to_comparison() => self.compare(),
             Action::Close => self.close_innermost(),
             Action::Quit => self.quit = true,
             // Only a lesson has these.

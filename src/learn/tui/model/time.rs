@@ -53,6 +53,10 @@ impl Model {
         if !self.playing || self.is_waiting() {
             return;
         }
+        if self.is_comparing() {
+            self.tick_comparison(passed);
+            return;
+        }
         self.count_waiting(passed);
         self.narration.shown_for += passed;
         if self.wants_foresight() {
@@ -100,7 +104,7 @@ impl Model {
 
     /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
     fn is_scripted(&self) -> bool {
-        self.lesson.is_none() && !self.is_sandbox()
+        self.lesson.is_none() && !self.is_sandbox() && !self.is_comparing()
     }
 
     /// Pauses a scenario that has played to its end, and suggests what to do next.
@@ -159,7 +163,7 @@ impl Model {
         if self.branch_mut().current_timeline_mut().seek_at_most(t, events) {
             self.playback.goal = SeekGoal::Nothing;
         }
-        let is_automatic = self.playing && self.automatic_speed().is_some();
+        let is_automatic = self.playing && self.automatic_speed().is_some() && !self.is_comparing();
         if is_automatic
             && !self.cue.is_blind
             && rewind_to_command(self.branch_mut().current_timeline_mut(), before)
@@ -201,7 +205,10 @@ impl Model {
 
     /// Returns the time at which the scenario ends.
     pub fn end(&self) -> SimTime {
-        self.branch().end(&self.outline)
+        match self.shown_comparison() {
+            Some(comparison) => self.branch().absolute(comparison.end()),
+            None => self.branch().end(&self.outline),
+        }
     }
 
     /// Returns the time from the formation of the deployment to the end.
@@ -209,12 +216,17 @@ impl Model {
         self.end().since(self.branch().formed_at())
     }
 
-    /// Moves a little way along the run, counted from the goal of a seek that is under way.
-    pub(super) fn skip(&mut self, towards: Towards) {
-        let from = match self.playback.goal {
+    /// Returns the goal of the seek that is under way, or else the present.
+    pub(super) fn seek_goal(&self) -> SimTime {
+        match self.playback.goal {
             SeekGoal::At(goal) => goal,
             _ => self.now(),
-        };
+        }
+    }
+
+    /// Moves a little way along the run.
+    pub(super) fn skip(&mut self, towards: Towards) {
+        let from = self.seek_goal();
         let step = Dur::secs((self.length().as_ms() / 1000 / SKIPS_PER_RUN).max(1));
         let start = self.timeline().formed_at().unwrap_or_default();
         self.seek(match towards {

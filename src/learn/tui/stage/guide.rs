@@ -15,7 +15,7 @@ const GUIDE_ROWS: u16 = 3;
 /// On a lower screen, a caption gets its third row only while it needs it.
 const ROOMY_HEIGHT: u16 = 28;
 /// The columns for the bar to the left of the text.
-const MARGIN: u16 = 2;
+pub(super) const MARGIN: u16 = 2;
 
 pub(super) fn usual_rows(height: u16) -> u16 {
     if height < ROOMY_HEIGHT { GUIDE_ROWS - 1 } else { GUIDE_ROWS }
@@ -40,7 +40,7 @@ pub(super) fn lines(
     sentences(m, scene, stage).iter().flat_map(|sentence| wrapped(sentence, width)).collect()
 }
 
-fn wrapped(sentence: &Span, width: usize) -> Vec<Span> {
+pub(super) fn wrapped(sentence: &Span, width: usize) -> Vec<Span> {
     let lines = wrap(&sentence.text.replace('`', ""), width);
     lines.into_iter().map(|line| Span::new(line, sentence.ink)).collect()
 }

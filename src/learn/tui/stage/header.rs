@@ -3,6 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns, span_columns};
+use crate::learn::player::comparison::ComparisonFrame;
 use crate::learn::player::stage::{Pace, Span, StageFrame, format_clock};
 use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
 use engine::base::tr;
@@ -13,7 +14,7 @@ const USUAL_SPEED: &str = "1x";
 const MIN_TITLE_COLUMNS: u16 = 12;
 
 pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect) {
-    let right = status_and_clock(m, stage);
+    let right = status_and_clock(m, &stage.status, stage.now);
     let wide = span_columns(&right);
     canvas.spans(area.right().saturating_sub(wide), area.y, &right);
 
@@ -38,6 +39,21 @@ pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, 
             canvas.spans(end, area.y, &spans);
         }
     }
+}
+
+pub(super) fn draw_for_two_runs(
+    m: &Model,
+    frame: &ComparisonFrame,
+    canvas: &mut StageCanvas<'_>,
+    area: Rect,
+) {
+    let right = status_and_clock(m, &[], frame.now);
+    let wide = span_columns(&right);
+    canvas.spans(area.right().saturating_sub(wide), area.y, &right);
+    let room = area.width.saturating_sub(wide + 4);
+    let note = shorten(&frame.note, room.saturating_sub(MIN_TITLE_COLUMNS).into());
+    let end = canvas.text(area.x, area.y, &fitting_title(m, room - columns(&note)), Ink::Strong);
+    canvas.text(end + 2, area.y, &note, Ink::Faint);
 }
 
 /// Returns the seed and the changed settings. Those that do not fit are counted.
@@ -71,9 +87,9 @@ fn fitting_title(m: &Model, room: u16) -> String {
     shorten(best.map_or("", String::as_str), usize::from(room))
 }
 
-fn status_and_clock(m: &Model, stage: &StageFrame) -> Vec<Span> {
+fn status_and_clock(m: &Model, status: &[Span], now: i64) -> Vec<Span> {
     let mut spans = Vec::new();
-    for span in &stage.status {
+    for span in status {
         spans.push(Span::new(format!("{}  ", span.text), span.ink));
     }
     let speed = match m.pace() {
@@ -87,6 +103,6 @@ fn status_and_clock(m: &Model, stage: &StageFrame) -> Vec<Span> {
         spans.push(Span::new(format!("{speed} "), Ink::Accent));
     }
     spans.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
-    spans.push(Span::new(format_clock(stage.now), Ink::Strong));
+    spans.push(Span::new(format_clock(now), Ink::Strong));
     spans
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use ratatui::{layout::Rect, style::Style};
 
 use super::{StageCanvas, columns};
-use crate::learn::player::stage::{Fill, SlotMap, SlotRange, Span, StageFrame};
+use crate::learn::player::stage::{Fill, LandedWrite, SlotMap, SlotRange, Span, StageFrame};
 use crate::learn::tui::theme::Ink;
 use crate::slot::SLOTS;
 
@@ -36,7 +36,7 @@ pub(super) fn draw(stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect)
     for (index, map) in stage.maps.iter().enumerate() {
         let is_lit = map.lit && index > 0;
         canvas.label(area.x, bar.y + (height - 1) / 2, &map.title, Ink::Strong, is_lit);
-        draw_bar(stage, index, canvas, bar);
+        draw_bar(map, index, &stage.writes, canvas, bar);
         if map.lit {
             for y in bar.y..bar.bottom() {
                 canvas.mark_margin(area, y);
@@ -55,8 +55,14 @@ pub(super) fn draw(stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect)
     }
 }
 
-fn draw_bar(stage: &StageFrame, index: usize, canvas: &mut StageCanvas<'_>, bar: Rect) {
-    let map = &stage.maps[index];
+/// Draws a map with those of the writes that have its `index`.
+pub(super) fn draw_bar(
+    map: &SlotMap,
+    index: usize,
+    writes: &[LandedWrite],
+    canvas: &mut StageCanvas<'_>,
+    bar: Rect,
+) {
     let areas = Vec::from_iter(extents(&map.ranges, bar.width).iter().map(|it| area_of(it, bar)));
     for (index, (range, &area)) in map.ranges.iter().zip(&areas).enumerate() {
         fill(range.fill, &range.owner, canvas, area);
@@ -69,7 +75,7 @@ fn draw_bar(stage: &StageFrame, index: usize, canvas: &mut StageCanvas<'_>, bar:
         let index = map.ranges.partition_point(|range| range.last < slot);
         column_in(&map.ranges[index], slot, areas[index]).min(bar.right().saturating_sub(1))
     };
-    let writes = stage.writes.iter().rev().filter(|write| write.map == index);
+    let writes = writes.iter().rev().filter(|write| write.map == index);
     for write in writes.take(bar.area() as usize / CELLS_PER_WRITE) {
         let range = map.range_of(write.slot);
         let style = match range.fill {

@@ -8,6 +8,7 @@ mod canvas;
 mod card;
 mod cast;
 mod check;
+mod comparison;
 mod figure;
 mod guide;
 mod header;
@@ -52,6 +53,10 @@ fn lay_out(m: &Model, screen: Rect) -> (StageFrame, StageLayout) {
 
 /// Draws the stage with its header, and with the guide if there is no lesson.
 pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
+    if m.is_comparing() {
+        comparison::draw(m, buffer);
+        return;
+    }
     let (stage, layout) = lay_out(m, buffer.area);
     let mut canvas = StageCanvas { buffer, theme: m.theme };
     header::draw(m, &stage, &mut canvas, layout.header);
@@ -120,6 +125,9 @@ pub(super) enum Control {
 }
 
 pub(super) fn control_at(m: &Model, at: Position) -> Option<Control> {
+    if m.is_comparing() {
+        return comparison::time_at(m, at).map(|time| Control::Time(Dur(time as u64)));
+    }
     let (stage, layout) = lay_out(m, m.area());
     if layout.run_bar.contains(at) {
         let bar = m.run_bar();

@@ -1,19 +1,42 @@
 //! Draws the bottom of the screen: the prompt with its row of keys, and above the run bar a note.
 
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::{clear, prompt, put};
+use super::{clear, prompt, put, put_line};
 use crate::learn::tui::lesson::wrap::{width, wrap};
+use crate::learn::tui::words::{self, Localized, localized};
 use crate::learn::tui::{model::Model, stage, theme::Ink};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, mut area: Rect) {
-    if let Some(line) = m.prompt_line() {
+    if m.is_comparing() {
+        area.height -= 1;
+        comparison_keys(m, frame, Rect { y: area.bottom(), height: 1, ..area });
+    } else if let Some(line) = m.prompt_line() {
         area.height -= 1;
         prompt::draw(m, frame, Rect { y: area.bottom(), height: 1, ..area }, line);
     }
     area.height = area.height.saturating_sub(stage::run_bar_rows(m));
     note(m, frame, area);
+}
+
+/// A comparison has no prompt, so its keys have the whole row.
+fn comparison_keys(m: &Model, frame: &mut Frame<'_>, row: Rect) {
+    let key = |key: &str, name: Localized| FooterKey::new(key, m.say(name));
+    let mut keys = vec![
+        key("enter", localized("next", "下一步")),
+        key("←→", localized("seek", "前后")),
+        key(m.say(words::SPACE), if m.playing { words::PAUSE } else { words::PLAY }),
+        key("1 2", localized("open one run", "打开单次运行")).essential(),
+    ];
+    if m.has_run_to_return_to() {
+        keys.push(key("esc", localized("back", "返回")).essential());
+    }
+    keys.push(key("?", localized("help", "帮助")).essential());
+    keys.push(key("^C", localized("quit", "退出")));
+    let line = Line::from(fitting_keys(m, keys, row.width.saturating_sub(2).into()));
+    let width = row.width.min(line.width() as u16 - 1);
+    put_line(frame, Rect { x: row.right() - width, width, ..row }, 0, line);
 }
 
 /// Returns the lines of the transient note.

@@ -73,8 +73,8 @@ fn keys(m: &Model) -> Vec<FooterKey> {
     }
     let key = |key: &str, name: Localized| FooterKey::new(key, m.say(name));
     let mut keys = Vec::new();
-    if m.esc_ends_replay() {
-        keys.push(key("esc", localized("your run", "返回")).essential());
+    if m.esc_returns_to_comparison() {
+        keys.push(key("esc", localized("both runs", "对比")).essential());
     } else if m.has_something_open() && !m.has_rows() {
         keys.push(key("esc", localized("close", "关闭")).essential());
     }

@@ -8,20 +8,19 @@ use super::menu::{Menu, MenuPick, MenuRow};
 use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
 use crate::analysis::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
 use crate::analysis::hindsight::{Help, Hindsight};
-use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, stage::Span};
-use crate::scenario::console::{save, steps};
-use crate::scenario::vary::varied_text;
+use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, stage::Span};
+use crate::scenario::console::save;
 use crate::scenario::{Directives, Scenario, Source};
 use crate::support::report::counted;
 use engine::base::{Dur, Error, error, tr};
+use engine::check::recovery::RunLength;
 use engine::rerun::{self, Harm, HarmKind};
 use engine::service::Account;
 use engine::world::{World, plan::Plan, time_travel::Timeline};
 
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;
-/// A replay begins this long before the first fault, and ends this long after the unchanged run.
-const LEAD_IN: Dur = Dur::secs(1);
+/// A replay ends this long after the unchanged run, if it has recovered by then.
 const LEAD_OUT: Dur = Dur::secs(5);
 
 pub(super) fn is_small(plan: &Plan) -> bool {
@@ -31,9 +30,9 @@ pub(super) fn is_small(plan: &Plan) -> bool {
 /// The user's faults as the steps of a scenario with one change.
 pub(crate) struct ChangedRun {
     pub scenario: Scenario,
-    /// The part that is worth watching, in the time since the deployment was formed.
-    pub from: Dur,
-    pub to: Dur,
+    pub outline: Outline,
+    /// The settings in which it differs.
+    pub change: String,
 }
 
 pub(super) struct Review {
@@ -45,6 +44,7 @@ pub(super) struct Review {
     chosen: usize,
     /// The index of the change that is being replayed.
     replayed: Option<usize>,
+    last_replayed: Option<usize>,
 }
 
 enum ReviewState {
@@ -75,7 +75,7 @@ impl Review {
         let source = with_past_actions(source, run.timeline, end)?;
         let search = SlicedSearch::new(Scenario::read(&source, Directives::Known)?, end);
         let state = ReviewState::Searching(Box::new(search));
-        Ok(Review { source, end, state, chosen: 0, replayed: None })
+        Ok(Review { source, end, state, chosen: 0, replayed: None, last_replayed: None })
     }
 
     pub fn has_same_question(&self, other: &Review) -> bool {
@@ -126,22 +126,28 @@ impl Review {
             ));
         };
         let index = row_index(number, self.helps().len())?;
-        let settings = &self.helps()[index].change.settings;
-        let text = varied_text(&self.source, settings, Directives::Known)?;
-        let source = Source { shown: self.source.name.clone(), ..self.source.with_text(text) };
+        let change = &self.helps()[index].change;
+        let mut source = self.source.varied(&change.settings, Directives::Known)?;
+        source.shown.clone_from(&self.source.name);
         let scenario = Scenario::read(&source, Directives::Known)?;
-        let first_fault = steps::change_times(&scenario.plan).min().unwrap_or_default();
+        let mut outline = Outline::of(&scenario);
+        outline.end = length + LEAD_OUT;
+        outline.length = RunLength::UntilRecovered;
+        let change = change.to_string();
         self.replayed = Some(index);
         self.chosen = index;
-        Ok(ChangedRun {
-            scenario,
-            from: first_fault.saturating_sub(LEAD_IN),
-            to: length + LEAD_OUT,
-        })
+        Ok(ChangedRun { scenario, outline, change })
     }
 
     pub fn end_replay(&mut self) {
-        self.chosen = self.replayed.take().unwrap_or(0);
+        if let Some(index) = self.replayed.take() {
+            self.chosen = index;
+            self.last_replayed = Some(index);
+        }
+    }
+
+    pub fn resume_replay(&mut self) {
+        self.replayed = self.replayed.or(self.last_replayed);
     }
 
     pub fn replay_caption(&self) -> Option<Span> {
