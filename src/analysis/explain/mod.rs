@@ -55,14 +55,14 @@ use engine::world::plan::Plan;
 pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
 pub use anatomy::failovers;
-pub(crate) use anatomy::failovers_until;
+
 pub use formation::waits_for;
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 pub use mechanism::Mechanism;
 pub(crate) use promotions::RunningPromotions;
 pub use story::rules_at;
 pub(crate) use story::{failed_node, just_before};
-pub(crate) use votes::ElectionPlan;
+
 pub use votes::{Ballot, Loser, LoserWhy};
 pub use words::why_by;
 

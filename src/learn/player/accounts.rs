@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
+use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
 use crate::analysis::explain::obstacle::LostMaster;
 use engine::service::{Account, RunningAccount, Service};
@@ -19,6 +20,7 @@ pub struct Accounts {
     pub(super) protection: Protection,
     /// The world around the latest action.
     pub(super) around_action: Snapshots,
+    pub(super) events: EventCache,
 }
 
 impl Accounts {

@@ -16,7 +16,6 @@
 //! - `outline` says how a scenario has been changed, `narration` shows its lines and questions, and
 //!   `run_bar` the whole run.
 //! - `path` leads through a lesson, stop by stop.
-//! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
 //!
 //! This module may use worlds and scenarios, but never a screen, a keyboard or a browser.
@@ -36,7 +35,6 @@ mod last_action;
 mod moments;
 pub(crate) mod narration;
 pub(crate) mod outline;
-pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
 pub(crate) mod protection;

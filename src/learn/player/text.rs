@@ -2,9 +2,9 @@
 
 pub use crate::scenario::console::time::{parse_time, seconds};
 pub(crate) use crate::support::report::wrap::padded;
-use engine::base::{Dur, Lang, Localized, localized, tr};
+use engine::base::{Dur, Lang, localized, tr};
 use engine::trace::client_error::write_error;
-use engine::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
+use engine::trace::{Event, Fact, HostId, text::headline_in};
 use engine::world::{NO_HOST, time_travel::Timeline};
 
 /// Formats a duration to about three significant digits: `85 µs`, `1.25 ms`, `340 ms`, `2.44 s`,
@@ -31,23 +31,10 @@ pub fn speed((simulated, real): (u64, u64)) -> String {
     }
 }
 
-/// Describes an event in one line.
-pub fn words(names: &impl Names, event: &Event) -> String {
-    words_in(names, event, Lang::En)
-}
-
-/// Like [`words`], in the given language.
-pub(crate) fn words_in(names: &impl Names, event: &Event, lang: Lang) -> String {
-    match &event.fact {
-        Fact::Say { text } => format!("“{text}”"),
-        fact => headline_in(fact, names, lang),
-    }
-}
-
 /// Describes an event of this run. Outside a cluster, writes are described without their slots.
 pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String {
     if timeline.world().is_cluster() {
-        return words_in(timeline.names(), event, lang);
+        return headline_in(&event.fact, timeline.names(), lang);
     }
     let is_server = |by: &HostId| *by == NO_HOST;
     match &event.fact {
@@ -62,26 +49,7 @@ pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String
             let error = write_error(error, lang);
             tr!(lang, "cannot write: {error}", "写入失败：{error}")
         }
-        Fact::WriteAcked { key, version, .. } => tr!(
-            lang,
-            "write {version} to its key {key} is acknowledged",
-            "对键 {key} 的第 {version} 次写入得到确认"
-        ),
-        Fact::WriteFailed { key, version, error, .. } => tr!(
-            lang,
-            "write {version} to its key {key} is not acknowledged: {error}",
-            "对键 {key} 的第 {version} 次写入没有得到确认：{error}"
-        ),
-        _ => words_in(timeline.names(), event, lang),
-    }
-}
-
-pub fn level_word(level: Level) -> Localized {
-    match level {
-        Level::Headline => localized("headlines", "要点"),
-        Level::Notice => localized("notices", "一般"),
-        Level::Debug => localized("everything", "全部"),
-        Level::Packet => localized("packets", "报文"),
+        _ => headline_in(&event.fact, timeline.names(), lang),
     }
 }
 

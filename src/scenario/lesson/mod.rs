@@ -17,7 +17,7 @@ mod harm;
 pub(crate) mod incident;
 pub mod main_figure;
 mod measure;
-pub mod panel;
+
 pub(crate) mod pointer;
 pub(crate) mod scripts;
 pub mod shown;

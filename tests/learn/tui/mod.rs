@@ -8,6 +8,7 @@ mod console;
 mod futures;
 mod keys;
 mod lesson;
+mod lists;
 mod new_nodes;
 mod outages;
 mod outputs;

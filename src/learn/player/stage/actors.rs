@@ -1,5 +1,7 @@
 //! What each server is doing, in a few words, and what all actors have in common.
 
+use std::collections::BTreeMap;
+
 use super::hosts::StageHost;
 use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
 use crate::learn::player::{ink::Ink, words};
@@ -20,6 +22,7 @@ impl Scene<'_> {
         Actor {
             host,
             name: name.into(),
+            count: 1,
             kind,
             role: String::new(),
             address: self.short_address(host).unwrap_or_default(),
@@ -30,6 +33,7 @@ impl Scene<'_> {
             timer: None,
             foot: None,
             mark: None,
+            side: None,
             state: None,
             slots: Vec::new(),
             is_served: None,
@@ -41,7 +45,14 @@ impl Scene<'_> {
     fn short_address(&self, host: usize) -> Option<String> {
         let nodes = &self.world.plan.nodes;
         let address = nodes.get(host)?.addr();
-        let is_shared = nodes.iter().filter(|node| node.addr().port == address.port).count() > 1;
+        let counts = self.derived.port_counts.get_or_init(|| {
+            let mut counts = BTreeMap::new();
+            for node in nodes {
+                *counts.entry(node.addr().port).or_default() += 1;
+            }
+            counts
+        });
+        let is_shared = counts[&address.port] > 1;
         Some(if is_shared { address.ip.to_string() } else { format!(":{}", address.port) })
     }
 
@@ -68,6 +79,11 @@ impl Scene<'_> {
 
     pub(super) fn server_actor(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
         let mut actor = self.actor_in_role(node, cue);
+        match actor.kind {
+            ActorKind::Master => actor.lines = self.master_lines(node),
+            ActorKind::Replica => actor.lines = self.replica_lines(node),
+            _ => {}
+        }
         self.add_warnings(&mut actor, at_risk.on(node));
         if cue.has(&Pointer::Epoch(actor.name.clone())) {
             actor.lit = true;
@@ -75,7 +91,17 @@ impl Scene<'_> {
         } else {
             self.add_mechanism(&mut actor);
         }
-        let owned = Vec::from_iter(self.view.slots.iter().filter(|run| run.owner == Some(node)));
+        self.with_state(actor, at_risk)
+    }
+
+    /// Returns what a stack or a table needs of a server.
+    pub(super) fn server_outline(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
+        self.with_state(self.actor_in_role(node, cue), at_risk)
+    }
+
+    fn with_state(&self, mut actor: Actor, at_risk: &AtRisk) -> Actor {
+        let node = actor.host;
+        let owned = self.owned_ranges(node);
         actor.slots = owned.iter().map(|run| (run.first, run.last)).collect();
         if !owned.is_empty() {
             actor.is_served = Some(owned.iter().all(|run| !self.is_unserved(run)));
@@ -92,14 +118,12 @@ impl Scene<'_> {
                 role: tr!(self.lang, "master", "主节点"),
                 ink: self.colour(node),
                 is_solid: self.shard_of(node).is_some() && !self.refuses_writes(node),
-                lines: self.master_lines(node),
                 ..self.bare_actor(node, ActorKind::Master, cue)
             }
         } else {
             Actor {
                 role: tr!(self.lang, "replica", "从节点"),
                 ink: self.colour(node),
-                lines: self.replica_lines(node),
                 ..self.bare_actor(node, ActorKind::Replica, cue)
             }
         }

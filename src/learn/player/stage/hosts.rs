@@ -66,7 +66,8 @@ impl<'a> Scene<'a> {
     }
 
     pub(super) fn host_named(&self, name: &str) -> Option<usize> {
-        self.node_hosts().chain(self.client_hosts()).find(|&host| self.name(host) == name)
+        let hosts = || (0..self.operator()).rev().map(|host| (self.name(host), host)).collect();
+        self.derived.hosts_by_name.get_or_init(hosts).get(name).copied()
     }
 
     /// Returns the node at an address such as `127.0.0.1:7000`.

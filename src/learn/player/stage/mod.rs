@@ -17,6 +17,7 @@ mod caption;
 mod client_bands;
 mod clients;
 mod commands;
+mod compact;
 mod compared;
 mod conf;
 mod data_figures;
@@ -56,7 +57,7 @@ mod watch;
 mod writes;
 
 pub(crate) use caption::Guide;
-pub(crate) use list::{Cell, ListFigure, ListRow, Thread};
+pub(crate) use list::{Cell, EventCache, ListFigure, Thread};
 pub(crate) use pace::{Pace, look_ahead, rewind_to_command};
 pub(crate) use parts::*;
 pub(crate) use shards::{SHARD_COLOURS, successor};
@@ -76,14 +77,14 @@ use self::{
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
 use crate::analysis::explain::prospect::Prospect;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
-use engine::base::{Dur, Id, Lang, SimTime, tr};
+use engine::base::{Bytes, Dur, Id, Lang, SimTime, tr};
 use engine::service::{Account, Service};
 use engine::trace::{Event, HostId};
 use engine::world::probe::lanes::Lanes;
-use engine::world::probe::view::{ClusterView, Observer};
+use engine::world::probe::view::{ClusterView, Observer, SlotRun};
 use engine::world::{World, time_travel::Timeline};
 
-/// The largest deployment that the stage shows, in nodes.
+/// The largest deployment, in nodes, whose trace has each write of the clients.
 pub(crate) const MAX_NODES: usize = 200;
 
 /// What a lesson or the viewer asks of the stage.
@@ -173,6 +174,10 @@ struct SceneCache<'a> {
     horizon: OnceCell<SimTime>,
     story: OnceCell<Option<Story>>,
     colours: OnceCell<Vec<usize>>,
+    shard_indexes: OnceCell<Vec<Option<usize>>>,
+    owned_ranges: OnceCell<Vec<Vec<SlotRun>>>,
+    hosts_by_name: OnceCell<BTreeMap<&'a str, usize>>,
+    port_counts: OnceCell<BTreeMap<u16, usize>>,
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }
@@ -233,6 +238,8 @@ impl<'a> Scene<'a> {
         if let Some(eyes) = cue.eyes {
             self.look_through(eyes, &mut stage, cue);
         }
+        self.mark_sides(&mut stage);
+        self.condense(&mut stage, &at_risk, cue);
         stage.titles = self.titles(&stage, cue);
         stage
     }
@@ -244,12 +251,22 @@ impl<'a> Scene<'a> {
         cue: &Cue,
     ) -> Vec<Vec<Actor>> {
         let named_keys = self.named_keys(cue);
-        let actor = |&node: &usize| Actor {
-            foot: self.keys_on(node, &named_keys),
-            mark: if cue.eyes.is_none() { self.protection_mark(node) } else { None },
-            ..self.server_actor(node, at_risk, cue)
+        let actor = |&node: &usize| {
+            if self.is_crowded() && !cue.has_host(self.name(node)) {
+                self.server_outline(node, at_risk, cue)
+            } else {
+                self.server_card(node, &named_keys, at_risk, cue)
+            }
         };
         columns.iter().map(|nodes| nodes.iter().map(actor).collect()).collect()
+    }
+
+    fn server_card(&self, node: usize, keys: &[Bytes], at_risk: &AtRisk, cue: &Cue) -> Actor {
+        Actor {
+            foot: self.keys_on(node, keys),
+            mark: if cue.eyes.is_none() { self.protection_mark(node) } else { None },
+            ..self.server_actor(node, at_risk, cue)
+        }
     }
 
     fn titles(&self, stage: &StageFrame, cue: &Cue) -> StageTitles {

@@ -28,16 +28,8 @@ impl Scene<'_> {
         let picked = self.picked(cue)?;
         let from = self.name(picked.from.index());
         let to = self.name(picked.to.index());
-        let size = format_bytes(picked.message.wire_len().into());
-        let fate = match picked.arrives {
-            Some(arrives) => {
-                let time = about(arrives.since(picked.sent));
-                tr!(self.lang, "{size}, takes {time}", "{size}，用时 {time}")
-            }
-            None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),
-        };
         let heading = format!("{} {from} → {to}", title(&picked.message));
-        let fate = Span::new(fate, Ink::Faint);
+        let fate = Span::new(self.fate_of(picked), Ink::Faint);
         let Message::Bus(packet) = &picked.message else {
             return Some(Figure::new(vec![FigureRow::text(heading, vec![fate])]));
         };
@@ -49,8 +41,20 @@ impl Scene<'_> {
         Some(Figure::new(rows))
     }
 
+    /// Returns the size of a packet, and how long it takes.
+    pub(super) fn fate_of(&self, packet: &Tapped) -> String {
+        let size = format_bytes(packet.message.wire_len().into());
+        match packet.arrives {
+            Some(arrives) => {
+                let time = about(arrives.since(packet.sent));
+                tr!(self.lang, "{size}, takes {time}", "{size}，用时 {time}")
+            }
+            None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),
+        }
+    }
+
     /// Says what the sender tells about itself.
-    fn header_of(&self, packet: &Packet) -> String {
+    pub(super) fn header_of(&self, packet: &Packet) -> String {
         if let Some(master) = packet.slaveof {
             let master = self.name_of_id(master);
             return tr!(self.lang, "I am a replica of {master}.", "我是 {master} 的从节点。");
@@ -60,10 +64,12 @@ impl Scene<'_> {
         tr!(self.lang, "I own {slots} slots, epoch {epoch}.", "我负责 {slots} 个槽，纪元 {epoch}。")
     }
 
-    /// Says what the sender tells about others.
-    fn gossip_of(&self, packet: &Packet) -> Vec<Span> {
+    /// Says what the sender tells about others, the failing ones first.
+    pub(super) fn gossip_of(&self, packet: &Packet) -> Vec<Span> {
         let mut spans = Vec::new();
-        for entry in packet.gossip() {
+        let mut entries = Vec::from_iter(packet.gossip());
+        entries.sort_by_key(|entry| !entry.is_failing());
+        for entry in entries {
             let opinion = match entry.flags {
                 flags if flags.contains(Flags::FAIL) => Opinion::Failed,
                 flags if flags.contains(Flags::PFAIL) => Opinion::Suspected,
@@ -82,7 +88,7 @@ impl Scene<'_> {
         spans
     }
 
-    fn name_of_id(&self, id: NodeId) -> &str {
+    pub(super) fn name_of_id(&self, id: NodeId) -> &str {
         self.owner(id).map_or("?", |node| self.name(node))
     }
 }
@@ -94,7 +100,7 @@ pub(super) fn packet_arrow(packet: &Tapped) -> Arrow {
 }
 
 /// Returns the type of a bus packet, or else the first word of a message.
-fn title(message: &Message) -> String {
+pub(super) fn title(message: &Message) -> String {
     match message {
         Message::Bus(packet) => packet.kind.name().to_uppercase(),
         Message::Request(words) => String::from_utf8_lossy(&words[0]).to_uppercase(),

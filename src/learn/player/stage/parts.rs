@@ -156,6 +156,8 @@ pub(crate) struct SlotMark {
 pub(crate) struct Actor {
     pub host: usize,
     pub name: String,
+    /// The number of nodes on this card. For a stack, `host` is the first, and `name` this number.
+    pub count: usize,
     #[serde(rename = "sign")]
     pub kind: ActorKind,
     /// "master", "replica", "sentinel" or "down", translated. Empty for a client.
@@ -178,6 +180,8 @@ pub(crate) struct Actor {
     pub foot: Option<Phrase>,
     /// On a master, whether its shard would survive its death.
     pub mark: Option<Phrase>,
+    /// Names its side of a wall, unless that is the main one.
+    pub side: Option<Phrase>,
     /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
     /// the same states share a row of the table.
     #[serde(skip)]

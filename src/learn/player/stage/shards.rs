@@ -1,11 +1,13 @@
 //! Groups the nodes into shards.
 
+use std::collections::BTreeMap;
+
 use super::Scene;
 use crate::learn::player::ink::Ink;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
 use engine::world::probe::lanes::{LaneFailover, Lanes};
-use engine::world::probe::view::Role;
+use engine::world::probe::view::{Role, SlotRun};
 
 /// The number of colours that the terminal and the page have for shards.
 pub(crate) const SHARD_COLOURS: usize = 6;
@@ -42,7 +44,20 @@ impl Scene<'_> {
     }
 
     fn owns_slots(&self, node: usize) -> bool {
-        self.view.slots.iter().any(|run| run.owner == Some(node))
+        !self.owned_ranges(node).is_empty()
+    }
+
+    pub(super) fn owned_ranges(&self, node: usize) -> &[SlotRun] {
+        let ranges = self.derived.owned_ranges.get_or_init(|| {
+            let mut ranges = vec![Vec::new(); self.view.nodes.len()];
+            for run in &self.view.slots {
+                if let Some(owner) = run.owner {
+                    ranges[owner].push(*run);
+                }
+            }
+            ranges
+        });
+        ranges.get(node).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the master of a replica. If the replica is down, it is the master that the other
@@ -94,9 +109,11 @@ impl Scene<'_> {
 
     fn find_shards(&self) -> Vec<StageShard> {
         let mut shards: Vec<StageShard> = Vec::new();
+        let mut indexes = BTreeMap::new();
         for node in self.node_hosts().filter(|&node| !self.is_sentinel(node)) {
             let master = self.root_master(node);
-            match shards.iter_mut().find(|shard| shard.master == master) {
+            let index = *indexes.entry(master).or_insert(shards.len());
+            match shards.get_mut(index) {
                 Some(shard) => shard.nodes.push(node),
                 None => shards.push(StageShard { master, nodes: vec![node] }),
             }
@@ -112,7 +129,7 @@ impl Scene<'_> {
     }
 
     pub(super) fn shard_of(&self, node: usize) -> Option<&StageShard> {
-        self.shards().iter().find(|shard| shard.nodes.contains(&node))
+        Some(&self.shards()[self.shard_index(node)?])
     }
 
     /// Returns the index of the shard that serves a slot. Without cluster mode, that is the first.
@@ -126,7 +143,16 @@ impl Scene<'_> {
     }
 
     fn shard_index(&self, node: usize) -> Option<usize> {
-        self.shards().iter().position(|shard| shard.nodes.contains(&node))
+        let indexes = self.derived.shard_indexes.get_or_init(|| {
+            let mut indexes = vec![None; self.node_count()];
+            for (index, shard) in self.shards().iter().enumerate() {
+                for &node in &shard.nodes {
+                    indexes[node] = Some(index);
+                }
+            }
+            indexes
+        });
+        *indexes.get(node)?
     }
 
     /// Returns the colour of a node's shard.
@@ -142,10 +168,14 @@ impl Scene<'_> {
         }
         let owners = self.view.slots.iter().filter_map(|run| self.shard_index(run.owner?));
         let owners = Vec::from_iter(owners);
+        let mut neighbours = vec![Vec::new(); self.shards().len()];
+        for pair in owners.windows(2) {
+            neighbours[pair[0]].push(pair[1]);
+            neighbours[pair[1]].push(pair[0]);
+        }
         let mut colours = Vec::new();
-        for shard in 0..self.shards().len() {
-            let neighbours = owners.windows(2).filter(|pair| pair.contains(&shard)).flatten();
-            let taken = Vec::from_iter(neighbours.filter_map(|&other| colours.get(other).copied()));
+        for (shard, others) in neighbours.iter().enumerate() {
+            let taken = Vec::from_iter(others.iter().filter_map(|&it| colours.get(it).copied()));
             let mut all = (shard..shard + SHARD_COLOURS).map(|colour| colour % SHARD_COLOURS);
             colours
                 .push(all.find(|colour| !taken.contains(colour)).unwrap_or(shard % SHARD_COLOURS));

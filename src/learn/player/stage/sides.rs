@@ -1,6 +1,8 @@
 //! Groups all hosts into the sides of a partition.
 
-use super::{Cue, Phrase, Scene, Wall, commands::COMMAND_SHOWN};
+use std::collections::BTreeMap;
+
+use super::{Cue, Phrase, Scene, StageFrame, Wall, commands::COMMAND_SHOWN};
 use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Id, tr};
@@ -30,7 +32,7 @@ impl Scene<'_> {
 
     /// Whether a node is behind a wall, apart from the main side.
     pub(super) fn is_cut_off(&self, node: usize) -> bool {
-        !self.main_side().contains(&node)
+        self.cut_off_sides().iter().any(|side| side.contains(&node))
     }
 
     pub(super) fn sides(&self) -> &PartitionSides {
@@ -58,6 +60,25 @@ impl Scene<'_> {
             .then(|| tr!(self.lang, "{short}, with {names}", "与 {names} 一起{short}"));
         let label = Phrase::of(Vec::from_iter(long.into_iter().chain([short])), Ink::Bad);
         Some(Wall { sides: self.cut_off_sides().to_vec(), label, lit: cue.has(&Pointer::Wall) })
+    }
+
+    /// Marks each host behind a wall, because a wall alone does not tell inside from outside.
+    pub(super) fn mark_sides(&self, stage: &mut StageFrame) {
+        let sides = self.cut_off_sides();
+        let cut_off = tr!(self.lang, "cut off", "被隔离");
+        let mut marks = BTreeMap::new();
+        for (index, side) in sides.iter().enumerate() {
+            let number = index + 1;
+            let mark = match sides.len() {
+                1 => Phrase::new(&cut_off, Ink::Bad).or("╳"),
+                _ => Phrase::new(format!("{cut_off} #{number}"), Ink::Bad).or(format!("#{number}")),
+            };
+            marks.extend(side.iter().map(|&host| (host, mark.clone())));
+        }
+        let servers = stage.shards.iter_mut().flatten();
+        for actor in servers.chain(&mut stage.sentinels).chain(&mut stage.clients) {
+            actor.side = marks.remove(&actor.host);
+        }
     }
 
     fn find_sides(&self) -> PartitionSides {

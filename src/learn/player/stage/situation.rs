@@ -247,9 +247,8 @@ impl Scene<'_> {
 
     /// Returns the nodes that have a vote: the sentinels, or the masters that own slots.
     pub(super) fn voting_nodes(&self) -> Vec<usize> {
-        let has_vote = |node: &usize| {
-            self.is_sentinel(*node) || self.view.slots.iter().any(|run| run.owner == Some(*node))
-        };
+        let has_vote =
+            |node: &usize| self.is_sentinel(*node) || !self.owned_ranges(*node).is_empty();
         self.node_hosts().filter(has_vote).collect()
     }
 }

@@ -51,6 +51,7 @@ impl Scene<'_> {
     pub(super) fn add_main_figure(&self, stage: &mut StageFrame, cue: &Cue) {
         stage.list = self.list_figure(cue);
         if stage.list.is_some() {
+            stage.arrows.extend(self.listed_arrow(cue));
             return;
         }
         let is_about_time = cue.has(&Pointer::Writes) || cue.pointers.iter().any(is_about_failover);

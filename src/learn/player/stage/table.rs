@@ -248,7 +248,8 @@ fn is_served(shard: &[Actor]) -> Option<bool> {
 }
 
 fn label(shards: &[&[Actor]], lang: Lang) -> Phrase {
-    let count = shards.len();
+    let size = |shard: &&[Actor]| shard.iter().map(|node| node.count).min().unwrap_or(1);
+    let count: usize = shards.iter().map(size).sum();
     let ranges = Vec::from_iter(shards.iter().copied().flatten().flat_map(|node| &node.slots));
     let name = match (count, &ranges[..]) {
         (1, [(first, last)]) => format!("{first}–{last}"),

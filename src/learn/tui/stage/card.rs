@@ -67,7 +67,15 @@ fn draw_head(
         };
         x = canvas.styled(x + 1, row.y, &actor.role, head_style(actor, canvas, ink));
     }
-    Rect { x, width: row.right().saturating_sub(x), ..row }
+    let mut free = Rect { x, width: row.right().saturating_sub(x), ..row };
+    if let Some(side) = &actor.side
+        && let Some(text) = fitting(side, free.width.saturating_sub(2))
+    {
+        let badge = format!(" {text} ");
+        free.width -= columns(&badge);
+        canvas.styled(free.right(), row.y, &badge, canvas.theme.solid(side.ink));
+    }
+    free
 }
 
 fn head_style(actor: &Actor, canvas: &StageCanvas<'_>, ink: Ink) -> Style {
@@ -95,7 +103,8 @@ fn draw_in_one_row(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: 
     let beside_role = first_line(actor, row.width.saturating_sub(taken + 1 + columns(&actor.role)));
     let has_role = beside_role.is_some() || actor.lines.is_empty();
     let mut free = draw_head(m, actor, canvas, row, has_role);
-    if let Some((text, ink)) = beside_role.or(first_line(actor, row.width.saturating_sub(taken))) {
+    let row = Rect { width: free.right() - row.x, ..row };
+    if let Some((text, ink)) = first_line(actor, free.width.saturating_sub(2 + for_foot)) {
         let is_plain = !matches!(ink, Ink::Warn | Ink::Bad);
         let style = if is_plain { head_style(actor, canvas, ink) } else { canvas.theme.style(ink) };
         let end = canvas.styled(free.x + 2, row.y, &text, style);

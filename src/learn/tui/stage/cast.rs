@@ -79,10 +79,6 @@ impl Cast {
         Cast { area, places, needed_until: area.bottom(), table: Some(table), ..Cast::default() }
     }
 
-    pub fn is_table(&self) -> bool {
-        self.table.is_some()
-    }
-
     pub fn area_of(&self, host: usize) -> Option<Rect> {
         self.places.iter().find(|place| place.host == host).map(|place| place.area)
     }

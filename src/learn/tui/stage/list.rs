@@ -1,7 +1,5 @@
 //! Draws a list: a title, perhaps headings, and the rows around the selected one.
 
-use std::ops::Range;
-
 use ratatui::layout::{Position, Rect};
 
 use super::{StageCanvas, columns, span_columns};
@@ -22,14 +20,14 @@ fn head_rows(list: &ListFigure) -> u16 {
     1 + u16::from(!list.headings.is_empty())
 }
 
-fn visible(list: &ListFigure, area: Rect) -> Range<usize> {
-    list.window(area.height.saturating_sub(head_rows(list)).into())
+fn visible(list: &ListFigure, area: Rect) -> Vec<usize> {
+    list.shown_rows(area.height.saturating_sub(head_rows(list)).into())
 }
 
 /// Returns the id of the row that is drawn at a position.
 pub(super) fn row_at(list: &ListFigure, area: Rect, at: Position) -> Option<usize> {
     let offset = at.y.checked_sub(area.y + head_rows(list)).filter(|_| area.contains(at))?;
-    list.rows[visible(list, area)].get(usize::from(offset)).map(|row| row.id)
+    visible(list, area).get(usize::from(offset)).map(|&index| list.rows[index].id)
 }
 
 /// Draws the list. The title leaves `tab_columns` free at the right end of its row.
@@ -40,7 +38,7 @@ pub(super) fn draw(list: &ListFigure, canvas: &mut StageCanvas<'_>, area: Rect, 
     let title = Rect { width: area.width.saturating_sub(tab_columns), height: 1, ..area };
     canvas.title(title, &list.name, Some(&list.note), false);
     let shown = visible(list, area);
-    let rows = &list.rows[shown.clone()];
+    let rows = Vec::from_iter(shown.iter().map(|&index| &list.rows[index]));
     let time_columns = rows.iter().map(|row| columns(&row.time)).max().unwrap_or(0);
     let thread_x = if time_columns == 0 { area.x } else { area.x + time_columns + GAP };
     let widths = column_widths(rows.iter().map(|row| &row.cells).chain([&list.headings]));
@@ -52,7 +50,7 @@ pub(super) fn draw(list: &ListFigure, canvas: &mut StageCanvas<'_>, area: Rect, 
     }
 
     let top = area.y + head_rows(list);
-    for (y, row) in (top..).zip(rows) {
+    for (y, row) in (top..).zip(&rows) {
         let is_selected = Some(row.id) == list.selected;
         canvas.text(area.x + time_columns - columns(&row.time), y, &row.time, Ink::Faint);
         let thread = row.thread.map_or("", thread_sign);
@@ -65,7 +63,8 @@ pub(super) fn draw(list: &ListFigure, canvas: &mut StageCanvas<'_>, area: Rect, 
     }
     let bar = Rect::new(area.right() - 1, top, 1, rows.len() as u16);
     let total = list.above + list.rows.len() + list.below;
-    draw_scroll_bar(canvas, bar, list.above + shown.start, total);
+    let first = shown.last().map_or(0, |last| last + 1 - shown.len());
+    draw_scroll_bar(canvas, bar, list.above + first, total);
 }
 
 fn thread_sign(thread: Thread) -> &'static str {

@@ -1,55 +1,93 @@
 //! The figures that are lists: events, beliefs, packets and the facts of a node.
+//!
+//! For the events, `index` groups the trace into rows, `causes` finds what led to what, `sentences`
+//! has their words, and `explanations` the captions.
 
+mod beliefs;
+mod causes;
+mod events;
+mod explanations;
+mod index;
+mod node;
+mod packets;
 mod parts;
+mod sentences;
 
+pub(crate) use index::EventCache;
 pub(crate) use parts::{Cell, ListFigure, ListRow, Thread};
 
-use super::{Cue, Phrase, Scene, Span};
-use crate::learn::player::{ink::Ink, text};
+use super::{Cue, Scene, Span};
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::main_figure::MainFigure;
-use engine::base::Id;
-use engine::trace::Level;
+use engine::base::{Id, SimTime};
+use engine::trace::HostId;
+use engine::world::NO_HOST;
 
-/// The most rows that a frame holds.
-const MAX_ROWS: usize = 60;
+/// Further hosts are only counted.
+const MAX_NAMES: usize = 4;
 
 impl Scene<'_> {
     /// Returns the list that the cue asks for, if it asks for one.
     pub fn list_figure(&self, cue: &Cue) -> Option<ListFigure> {
-        if cue.figure == MainFigure::Failover {
-            return None;
+        match cue.figure {
+            MainFigure::Failover => None,
+            MainFigure::Events => Some(self.event_list(cue)),
+            MainFigure::Beliefs => Some(self.belief_list(cue)),
+            MainFigure::Packets => Some(self.packet_list(cue)),
+            MainFigure::Node => Some(self.node_list(cue)),
         }
-        let events = self.events_since(self.formed_at()).iter().enumerate();
-        let events = Vec::from_iter(events.filter(|(_, it)| it.fact.level() == Level::Headline));
-        let chosen = events.iter().position(|(id, _)| Some(*id) == cue.row);
-        let selected = chosen.unwrap_or(events.len().saturating_sub(1));
-        let shown = parts::window(events.len(), selected, MAX_ROWS);
-        let mut rows = Vec::new();
-        for &(id, event) in &events[shown.clone()] {
-            let at = self.relative(event.at);
-            let actor = Span::new(self.name(event.host.index()), self.colour(event.host.index()));
-            let words = Span::new(text::describe(self.timeline, event, self.lang), Ink::Text);
-            let cells = vec![vec![actor], vec![words]];
-            rows.push(ListRow {
-                id,
-                at: Some(at),
-                time: text::seconds(at, 3),
-                thread: None,
-                cells,
-            });
+    }
+
+    fn timed_row(&self, id: usize, at: SimTime, cells: Vec<Cell>) -> ListRow {
+        let at = self.relative(at);
+        let seconds = crate::learn::player::text::seconds(at, 3);
+        let time = format!("{} s", seconds.trim_start_matches('+'));
+        ListRow { id, at: Some(at), time, thread: None, cells }
+    }
+
+    /// Returns the name of a host in the colour of its shard.
+    fn name_span(&self, host: usize) -> Span {
+        let id = HostId::new(host);
+        let name = if id == NO_HOST { "" } else { self.timeline.names().host_name(id) };
+        Span::new(name, self.colour(host))
+    }
+
+    /// Names the first few hosts, and counts the rest.
+    fn name_spans(&self, hosts: &[usize]) -> Cell {
+        let named = if hosts.len() > MAX_NAMES { MAX_NAMES - 1 } else { hosts.len() };
+        let mut spans = Vec::new();
+        for &host in &hosts[..named] {
+            spans.extend([self.name_span(host), Span::new(" ", Ink::Text)]);
         }
-        let id_at = |index: usize| events.get(index).map(|(id, _)| *id);
-        Some(ListFigure {
-            name: cue.figure.name().get(self.lang).into(),
-            note: Phrase::new(cue.search.clone(), Ink::Faint),
-            headings: Vec::new(),
-            rows,
-            above: shown.start,
-            below: events.len() - shown.end,
-            selected: id_at(selected),
-            previous: selected.checked_sub(1).and_then(id_at),
-            next: id_at(selected + 1),
-            caption: Vec::new(),
+        if named < hosts.len() {
+            spans.push(Span::new(format!("+{}", hosts.len() - named), Ink::Text));
+        } else {
+            spans.pop();
+        }
+        spans
+    }
+
+    fn few_names(&self, hosts: &[usize]) -> String {
+        plain(&self.name_spans(hosts))
+    }
+
+    /// Whether a text has all words of a search. The name of a host must be a whole word.
+    fn is_found(&self, text: &str, search: &str) -> bool {
+        let text = text.to_lowercase();
+        let is_gap = |sign: char| !sign.is_ascii_alphanumeric() && !"-_".contains(sign);
+        search.split_whitespace().all(|term| {
+            let wanted = term.to_lowercase();
+            let is_word = || text.split(is_gap).any(|word| word == wanted);
+            let is_name = || !term.contains(is_gap) && self.host_named(term).is_some();
+            text.contains(&wanted) && (is_word() || !is_name())
         })
     }
+}
+
+fn cell(text: impl Into<String>, ink: Ink) -> Cell {
+    vec![Span::new(text, ink)]
+}
+
+fn plain(spans: &[Span]) -> String {
+    spans.iter().map(|span| span.text.as_str()).collect()
 }

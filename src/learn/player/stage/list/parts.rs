@@ -6,6 +6,9 @@ use serde::Serialize;
 
 use crate::learn::player::stage::{Phrase, Span};
 
+/// The most rows that a frame holds.
+const MAX_ROWS: usize = 60;
+
 /// Events, beliefs, packets or the facts of a node: rows of cells, one of which is selected.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct ListFigure {
@@ -25,6 +28,9 @@ pub(crate) struct ListFigure {
     pub next: Option<usize>,
     /// Explains the selected row, or says why there are no rows.
     pub caption: Vec<Span>,
+    /// Whether the list has chosen an event itself.
+    #[serde(skip)]
+    pub is_following: bool,
 }
 
 /// The cells of all rows are aligned, except that the last cell of a row takes the rest of it.
@@ -56,19 +62,57 @@ pub(crate) enum Thread {
 }
 
 impl ListFigure {
+    /// Returns a list without a caption. `row` is only called for the indexes near `selected`.
+    pub(super) fn new(
+        name: String,
+        note: Phrase,
+        ids: &[usize],
+        selected: usize,
+        row: impl FnMut(usize) -> ListRow,
+    ) -> ListFigure {
+        let kept = window(ids.len(), selected, MAX_ROWS);
+        ListFigure {
+            name,
+            note,
+            headings: Vec::new(),
+            above: kept.start,
+            below: ids.len() - kept.end,
+            rows: kept.map(row).collect(),
+            selected: ids.get(selected).copied(),
+            previous: selected.checked_sub(1).map(|index| ids[index]),
+            next: ids.get(selected + 1).copied(),
+            caption: Vec::new(),
+            is_following: false,
+        }
+    }
+
     pub fn selected_row(&self) -> Option<&ListRow> {
         self.rows.iter().find(|row| Some(row.id) == self.selected)
     }
 
-    /// Returns the indexes of at most `room` rows that include the selected one. Most of them come
-    /// before it, because its causes do.
-    pub fn window(&self, room: usize) -> Range<usize> {
+    /// Returns the indexes of at most `room` rows, which include the selected one. A list that
+    /// follows the run leaves out other events to show all causes.
+    pub fn shown_rows(&self, room: usize) -> Vec<usize> {
         let selected = self.rows.iter().position(|row| Some(row.id) == self.selected);
-        window(self.rows.len(), selected.unwrap_or(0), room)
+        let mut near = window(self.rows.len(), selected.unwrap_or(0), room);
+        if self.is_following {
+            let first_cause = self.rows.iter().position(|row| row.thread.is_some());
+            near.start = near.start.min(first_cause.unwrap_or(near.start));
+        }
+        let mut shown = Vec::from_iter(near);
+        while shown.len() > room {
+            let is_passed = |&index: &usize| self.rows[index].thread == Some(Thread::Passing);
+            let is_later = |&index: &usize| Some(index) > selected;
+            let spare = shown.iter().position(is_passed).or(shown.iter().rposition(is_later));
+            // The first cause is the fault, which matters more than the step after it.
+            shown.remove(spare.unwrap_or(usize::from(room > 1)));
+        }
+        shown
     }
 }
 
-pub(super) fn window(count: usize, selected: usize, room: usize) -> Range<usize> {
+/// Returns at most `room` of `count` indexes. Most of them come before the selected one.
+fn window(count: usize, selected: usize, room: usize) -> Range<usize> {
     let end = (selected + 1 + room / 4).max(room).min(count);
     end.saturating_sub(room)..end
 }

@@ -1,0 +1,393 @@
+//! Everything about the selected node, with a topic in each row.
+
+use super::{ListFigure, ListRow, cell, plain};
+use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
+use crate::learn::player::{ink::Ink, text::about, words};
+use crate::support::report::{grouped, wrap::width};
+use engine::base::{Dur, Id, Localized, localized, tr};
+use engine::redis::bus::{Bus, packet::Kind};
+use engine::redis::repl::{LinkState, replid_text};
+use engine::redis::server::Server;
+use engine::trace::{HostId, text::cannot_said};
+use engine::world::probe::sentinels::{GroupView, WatchedView};
+use engine::world::probe::view::{NodeView, Opinion, Process};
+
+/// The columns of the screen for a topic's name, and around its facts.
+const TOPIC_COLUMNS: usize = 17;
+/// The ids of the rows of one topic begin at a multiple of this.
+const IDS_PER_TOPIC: usize = 1000;
+const SEPARATOR: &str = " · ";
+const SHORT_ID: usize = 8;
+
+struct Topic {
+    name: String,
+    facts: Vec<Span>,
+}
+
+fn fact(text: String) -> Span {
+    Span::new(text, Ink::Text)
+}
+
+impl Scene<'_> {
+    pub(super) fn node_list(&self, cue: &Cue) -> ListFigure {
+        let node = cue.eyes.filter(|&host| self.is_node(host)).unwrap_or(cue.selected);
+        let room = usize::from(cue.room.columns).saturating_sub(TOPIC_COLUMNS);
+        let mut rows = Vec::new();
+        for (number, topic) in self.topics(node).into_iter().enumerate() {
+            for (line, facts) in lines(topic.facts, room).into_iter().enumerate() {
+                let name = if line == 0 { cell(&topic.name, Ink::Faint) } else { Vec::new() };
+                let id = number * IDS_PER_TOPIC + line;
+                rows.push(ListRow { id, cells: vec![name, facts], ..ListRow::default() });
+            }
+        }
+        let ids = Vec::from_iter(rows.iter().map(|row| row.id));
+        let selected = ids.iter().position(|&id| Some(id) == cue.row).unwrap_or(0);
+        let name = tr!(self.lang, "Node", "节点");
+        let note = Phrase::new(self.name(node), self.colour(node));
+        let mut list = ListFigure::new(name, note, &ids, selected, |index| rows[index].clone());
+        if self.node(node).process.runs() {
+            list.caption = self.quoted_speech(node);
+        }
+        list
+    }
+
+    /// Returns what a node would say, after its name.
+    pub(super) fn quoted_speech(&self, node: usize) -> Vec<Span> {
+        let speech = plain(&self.speech(node));
+        cell(tr!(self.lang, "{}: “{}”", "{}：“{}”", self.name(node), speech.trim_end()), Ink::Text)
+    }
+
+    /// Returns the topics in a fixed order, so that their ids stay. Most have no facts at times.
+    fn topics(&self, node: usize) -> Vec<Topic> {
+        let host = HostId::new(node);
+        let topic = |name: Localized, facts| Topic { name: name.get(self.lang).into(), facts };
+        let mut topics = vec![
+            topic(localized("process", "进程"), self.process_facts(node)),
+            topic(localized("trouble", "故障"), self.trouble_facts(node)),
+        ];
+        if let Some(server) = self.world.server(host) {
+            topics.push(topic(localized("replication", "复制"), self.replication_facts(server)));
+            topics.push(topic(localized("data", "数据"), self.data_facts(node, server)));
+        }
+        if let Some(bus) = self.world.bus(host) {
+            let monitor = self.health_rows(node).into_iter().flat_map(|row| row.text).collect();
+            topics.extend([
+                topic(localized("election", "选举"), self.election_facts(node, bus)),
+                topic(localized("cluster", "集群"), self.cluster_facts(bus)),
+                topic(localized("epochs", "纪元"), epoch_facts(bus)),
+                topic(localized("monitors see", "监控看到"), monitor),
+                topic(localized("sent/received", "发出/收到"), packet_facts(bus)),
+            ]);
+        }
+        for view in self.world.sentinel_views().iter().filter(|view| view.host == host) {
+            for group in &view.groups {
+                let replicas = group.replicas.iter().map(|it| self.watched_replica(it)).collect();
+                let peers = group.sentinels.iter().map(|it| self.watched_sentinel(it)).collect();
+                topics.extend([
+                    Topic { name: group.name.clone(), facts: self.group_facts(group) },
+                    topic(localized("timers", "计时"), self.timer_facts(group)),
+                    topic(localized("replicas", "从节点"), replicas),
+                    topic(localized("sentinels", "哨兵"), peers),
+                ]);
+            }
+        }
+        topics
+    }
+
+    fn clock_ms(&self, node: usize) -> i64 {
+        self.world.hosts[HostId::new(node)].clock.read(self.now()).ms() as i64
+    }
+
+    fn process_facts(&self, node: usize) -> Vec<Span> {
+        let lang = self.lang;
+        let spec = &self.world.plan.nodes[node];
+        let host = &self.world.hosts[HostId::new(node)];
+        let process = self.node(node).process;
+        let ink = if process == Process::Up { Ink::Good } else { Ink::Bad };
+        let mut facts = vec![Span::new(words::process(process).get(lang), ink)];
+        facts.push(fact(spec.addr().to_string()));
+        if spec.conf.cluster_enabled {
+            facts.push(fact(tr!(lang, "bus port {}", "总线端口 {}", spec.cport())));
+        }
+        for (name, place) in [
+            (localized("host", "主机"), &host.place.host),
+            (localized("rack", "机架"), &host.place.rack),
+            (localized("zone", "可用区"), &host.place.zone),
+        ] {
+            facts.extend(place.as_ref().map(|place| fact(format!("{} {place}", name.get(lang)))));
+        }
+        if process.runs() {
+            facts.push(fact(format!("pid {}", host.pid)));
+        }
+        if host.boots > 1 {
+            facts.push(fact(tr!(lang, "started {} times", "启动过 {} 次", host.boots)));
+        }
+        facts
+    }
+
+    fn trouble_facts(&self, node: usize) -> Vec<Span> {
+        let lang = self.lang;
+        let id = HostId::new(node);
+        let host = &self.world.hosts[id];
+        let mut texts = Vec::new();
+        let hosts = || self.node_hosts().chain(self.client_hosts());
+        let cut = Vec::from_iter(hosts().filter(|&other| self.is_cut(node, other)));
+        if !cut.is_empty() {
+            texts.push(tr!(lang, "cut off from {}", "与 {} 断开", self.few_names(&cut)));
+        }
+        let delay = |other: usize| self.world.net.slow.get(&(id, HostId::new(other))).copied();
+        let slow = Vec::from_iter(hosts().filter(|&other| delay(other) > Some(Dur::ZERO)));
+        if let Some(most) = slow.iter().filter_map(|&other| delay(other)).max() {
+            let names = self.few_names(&slow);
+            texts.push(tr!(
+                lang,
+                "up to {} slower to {names}",
+                "到 {names} 最多慢 {}",
+                about(most)
+            ));
+        }
+        let NodeView { opinion, doubts, .. } = *self.node(node);
+        if matches!(opinion, Opinion::Suspected | Opinion::Failed) {
+            texts.push(tr!(lang, "suspected by {doubts}", "被 {doubts} 个节点怀疑"));
+        }
+        let skew = self.clock_ms(node) - ((self.world.plan.epoch_us + self.now().0) / 1000) as i64;
+        if skew != 0 {
+            texts.push(tr!(lang, "clock off by {skew:+} ms", "时钟偏差 {skew:+} ms"));
+        }
+        if host.disk_full {
+            texts.push(tr!(lang, "disk full", "磁盘已满"));
+        }
+        if host.slow_disk > Dur::ZERO {
+            texts.push(tr!(lang, "fsync takes {} longer", "fsync 多用 {}", about(host.slow_disk)));
+        }
+        if self.node(node).process != Process::Up && !host.inbox.is_empty() {
+            texts.push(tr!(lang, "waiting inputs: {}", "{} 个输入等待处理", host.inbox.len()));
+        }
+        texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
+    }
+
+    fn replication_facts(&self, server: &Server) -> Vec<Span> {
+        let lang = self.lang;
+        let repl = &server.repl;
+        let name =
+            |address: String| self.node_at(&address).map_or(address, |it| self.name(it).into());
+        let mut facts = Vec::new();
+        if let Some(master) = repl.masterhost {
+            facts.push(fact(tr!(lang, "replica of {}", "{} 的从节点", name(master.to_string()))));
+            let (link, ink) = match repl.state {
+                LinkState::Connected => (localized("link up", "链路正常"), Ink::Good),
+                LinkState::Transfer => {
+                    (localized("gets a full copy", "正在接收全部数据"), Ink::Warn)
+                }
+                LinkState::None | LinkState::Connect | LinkState::Connecting => {
+                    (localized("no link", "链路断开"), Ink::Bad)
+                }
+                _ => (localized("in the handshake", "正在握手"), Ink::Warn),
+            };
+            facts.push(Span::new(link.get(lang), ink));
+        } else if repl.replicas.is_empty() {
+            facts.push(fact(tr!(lang, "master without a replica", "主节点，没有从节点")));
+        } else {
+            facts.push(fact(tr!(lang, "master", "主节点")));
+        }
+        let offset = repl.announced_offset();
+        facts.push(fact(tr!(lang, "offset {offset}", "偏移量 {offset}")));
+        for replica in &repl.replicas {
+            let who = name(format!("{}:{}", replica.ip, replica.port));
+            let state = replica.state.text();
+            let lag = format_bytes((offset - replica.ack_offset).max(0) as u64);
+            facts.push(fact(tr!(
+                lang,
+                "{who} {state}, {lag} unconfirmed",
+                "{who} {state}，{lag} 未确认"
+            )));
+        }
+        facts.push(fact(format!("replid {}", &replid_text(&repl.replid)[..SHORT_ID])));
+        facts
+    }
+
+    fn data_facts(&self, node: usize, server: &Server) -> Vec<Span> {
+        let lang = self.lang;
+        let (keys, bytes) = server.db.keys_and_bytes();
+        let size = format_bytes(bytes);
+        let mut facts = vec![
+            fact(tr!(lang, "keys: {}, {size}", "{} 个键，{size}", grouped(keys))),
+            fact(tr!(lang, "connections: {}", "{} 个连接", server.sessions.clients.len())),
+        ];
+        if server.loading {
+            facts.push(Span::new(tr!(lang, "loading", "正在加载"), Ink::Warn));
+        }
+        let until = server.sessions.paused_until.unwrap_or(0);
+        if let left @ 1.. = until.saturating_sub(self.clock_ms(node) as u64) {
+            let left = about(Dur::ms(left));
+            facts.push(Span::new(
+                tr!(lang, "holds writes for {left}", "写入还要暂停 {left}"),
+                Ink::Warn,
+            ));
+        }
+        facts
+    }
+
+    fn election_facts(&self, node: usize, bus: &Bus) -> Vec<Span> {
+        let lang = self.lang;
+        let left = |ms: u64| about(Dur::ms(ms.saturating_sub(self.clock_ms(node) as u64)));
+        let mut texts = Vec::new();
+        if let Some(candidacy) = self.candidacy(node) {
+            texts.push(self.candidacy_line(candidacy).forms.remove(0));
+            texts.push(tr!(lang, "rank {}", "排名 {}", bus.election.rank));
+        }
+        if let Some(why) = bus.election.cant.filter(|_| bus.me().is_replica()) {
+            texts.push(cannot_said(why).get(lang).into());
+        }
+        if let Some(end) = bus.manual.end {
+            texts.push(tr!(
+                lang,
+                "manual failover ends in {}",
+                "手动故障转移 {} 后超时",
+                left(end.ms())
+            ));
+        }
+        texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
+    }
+
+    fn cluster_facts(&self, bus: &Bus) -> Vec<Span> {
+        let lang = self.lang;
+        let (state, ink) = if bus.state_ok { ("ok", Ink::Good) } else { ("fail", Ink::Bad) };
+        let mut facts = vec![
+            Span::new(format!("cluster_state:{state}"), ink),
+            fact(tr!(lang, "slots: {}", "{} 个槽", grouped(bus.me().numslots))),
+        ];
+        for (slot, target) in &bus.migrating_to {
+            let target = self.name_of_id(*target);
+            facts.push(Span::new(
+                tr!(lang, "slot {slot} migrates to {target}", "槽 {slot} 正迁往 {target}"),
+                Ink::Warn,
+            ));
+        }
+        for (slot, source) in &bus.importing_from {
+            let source = self.name_of_id(*source);
+            facts.push(Span::new(
+                tr!(lang, "imports slot {slot} from {source}", "正从 {source} 导入槽 {slot}"),
+                Ink::Warn,
+            ));
+        }
+        let id = self.world.names.node_name(bus.me().id).to_string();
+        facts.extend([
+            fact(tr!(lang, "masters with slots: {}", "{} 个主节点有槽", bus.size)),
+            fact(format!("cluster-node-timeout {}", about(Dur::ms(bus.conf.cluster_node_timeout)))),
+            fact(format!("id {}", &id[..SHORT_ID])),
+        ]);
+        facts
+    }
+
+    fn group_facts(&self, group: &GroupView) -> Vec<Span> {
+        let lang = self.lang;
+        let GroupView { master, agreeing, quorum, voters, config_epoch, leader_epoch, .. } = group;
+        let mut facts = vec![
+            self.watched(master, tr!(lang, "master {}", "主节点 {}", master.name)),
+            fact(tr!(lang, "quorum {quorum} of {voters}", "法定人数 {quorum}/{voters}")),
+            fact(tr!(lang, "config epoch {config_epoch}", "配置纪元 {config_epoch}")),
+        ];
+        if *agreeing > 0 {
+            facts.push(Span::new(
+                tr!(lang, "suspected by {agreeing}", "{agreeing} 个哨兵怀疑"),
+                Ink::Warn,
+            ));
+        }
+        if let Some(leader) = &group.leader {
+            facts.push(fact(tr!(
+                lang,
+                "voted for {leader} in epoch {leader_epoch}",
+                "在纪元 {leader_epoch} 投给 {leader}"
+            )));
+        }
+        if group.in_failover {
+            facts.push(Span::new(format!("failover_state:{}", group.state), Ink::Warn));
+        }
+        facts
+    }
+
+    fn timer_facts(&self, group: &GroupView) -> Vec<Span> {
+        let mut facts = Vec::new();
+        for wait in &group.waits {
+            let name = match wait.name {
+                "election" => tr!(self.lang, "election", "选举"),
+                "no new try" => tr!(self.lang, "retry delay", "暂不重试"),
+                "tilt" => "TILT".into(),
+                setting => setting.into(),
+            };
+            facts.push(fact(format!("{name} {} / {}", about(wait.passed), about(wait.whole))));
+        }
+        facts
+    }
+
+    fn watched_replica(&self, replica: &WatchedView) -> Span {
+        let WatchedView { name, offset, priority, .. } = replica;
+        let link = if replica.link_up {
+            String::new()
+        } else {
+            tr!(self.lang, ", no link", "，链路断开")
+        };
+        let text = tr!(
+            self.lang,
+            "{name}: offset {offset}, priority {priority}{link}",
+            "{name}：偏移量 {offset}，优先级 {priority}{link}"
+        );
+        self.watched(replica, text)
+    }
+
+    fn watched_sentinel(&self, peer: &WatchedView) -> Span {
+        let name = &peer.name;
+        let text = match &peer.voted_for {
+            Some(leader) => tr!(self.lang, "{name} voted for {leader}", "{name} 投给了 {leader}"),
+            None if peer.agrees => {
+                tr!(self.lang, "{name} suspects the master", "{name} 怀疑主节点")
+            }
+            None => name.clone(),
+        };
+        self.watched(peer, text)
+    }
+
+    /// Adds a sentinel's doubt to a text about a node.
+    fn watched(&self, node: &WatchedView, text: String) -> Span {
+        match (node.o_down, node.s_down) {
+            (true, _) => Span::new(text + " (ODOWN)", Ink::Bad),
+            (_, true) => Span::new(text + " (SDOWN)", Ink::Warn),
+            _ => fact(text),
+        }
+    }
+}
+
+fn epoch_facts(bus: &Bus) -> Vec<Span> {
+    vec![
+        fact(format!("configEpoch {}", bus.shown_epoch(bus.me()))),
+        fact(format!("currentEpoch {}", bus.current_epoch)),
+        fact(format!("lastVoteEpoch {}", bus.last_vote_epoch)),
+    ]
+}
+
+fn packet_facts(bus: &Bus) -> Vec<Span> {
+    let mut facts = Vec::new();
+    for kind in Kind::ALL {
+        let sent = bus.sent.packets(kind);
+        let received = bus.received.packets(kind);
+        if sent + received > 0 {
+            facts.push(fact(format!("{} {sent}/{received}", kind.name().to_uppercase())));
+        }
+    }
+    facts
+}
+
+/// Fills lines of `room` columns with facts.
+fn lines(facts: Vec<Span>, room: usize) -> Vec<Vec<Span>> {
+    let mut lines: Vec<Vec<Span>> = Vec::new();
+    for fact in facts {
+        match lines.last_mut() {
+            Some(line) if width(&plain(line)) + width(SEPARATOR) + width(&fact.text) <= room => {
+                line.extend([Span::new(SEPARATOR, Ink::Faint), fact]);
+            }
+            _ => lines.push(vec![fact]),
+        }
+    }
+    lines
+}
