@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `GET /TOKEN/` | returns the page, with the scenario as it now is |
 //! | a WebSocket to `/TOKEN/runs/ID` | keeps a run, until either side closes it |
-//! | `POST /TOKEN/runs/ID` | passes a request to the [`Tab`](crate::learn::web::Tab) of that run |
+//! | `POST /TOKEN/runs/ID` | passes a request to the [`Tab`] of that run |
 //!
 //! The WebSocket carries no messages. It tells each side that the other one is gone, without
 //! polling. Each connection has a thread.
@@ -28,6 +28,7 @@ pub use self::runs::MAX_RUNS;
 use self::http::{Head, Response};
 use self::runs::{Runs, lock};
 use crate::learn::player::comparison::SweptRun;
+use crate::learn::web::Tab;
 use crate::scenario::Source;
 use crate::support::parallel::STACK_BYTES;
 use engine::base::{Error, Lang, tr};
@@ -139,8 +140,10 @@ impl PageServer {
         match (head.method.as_str(), place.strip_prefix("runs/"), websocket_key) {
             ("GET", None, None) if place.is_empty() => self.page().map(Some),
             ("GET", Some(id), Some(key)) => {
-                let named = lock(&self.home).source.clone();
-                self.runs.add(id, named)?;
+                let home = lock(&self.home);
+                let tab = Tab::of(home.source.clone(), home.sweep.clone());
+                drop(home);
+                self.runs.add(id, tab)?;
                 let _ = wait_for_close(&key, input);
                 self.runs.remove(id);
                 Ok(None)

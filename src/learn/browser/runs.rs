@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use super::http::{Response, malformed};
 use crate::learn::tui::lesson::progress::{self, Mark, Progress};
 use crate::learn::web::Tab;
-use crate::scenario::Source;
 use crate::support::files::size;
 use engine::base::halt::{self, MAX_DATA_BYTES};
 use engine::base::tr;
@@ -29,8 +28,7 @@ impl Runs {
         Runs { progress, by_id: Mutex::default() }
     }
 
-    /// `named` is the scenario that the user has named on the command line.
-    pub fn add(&self, id: &str, named: Source) -> Result<(), Response> {
+    pub fn add(&self, id: &str, tab: Tab) -> Result<(), Response> {
         let mut by_id = lock(&self.by_id);
         if by_id.len() >= MAX_RUNS {
             return Err(too_many());
@@ -39,7 +37,7 @@ impl Runs {
             let why = tr!("This run exists already.", "这次运行已经存在。");
             return Err(Response::text("409 Conflict", why));
         }
-        by_id.insert(id.into(), Arc::new(Mutex::new(Tab::of(named))));
+        by_id.insert(id.into(), Arc::new(Mutex::new(tab)));
         Ok(())
     }
 

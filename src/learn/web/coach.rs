@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::learn::player::coach::{ChangedRun, CoachReply};
+use crate::learn::player::comparison::Subject;
 use engine::base::{Error, SimTime};
 
 impl Session {
@@ -12,33 +13,22 @@ impl Session {
         branch.prepare(t);
         Ok(match self.coach.run_line(line, branch.watched_run(), Some(&self.scenario.source))? {
             CoachReply::ShowMenu => json!({"menu": true}),
-            CoachReply::Replay(changed) => self.begin_replay(*changed),
+            CoachReply::Replay(changed) => json!({"compared": self.compare_with(*changed)?}),
             CoachReply::ReturnToOwnRun => {
-                self.return_to_own_run();
+                self.show_run(0);
                 json!({"own": self.info()})
             }
         })
     }
 
-    fn begin_replay(&mut self, ChangedRun { scenario, outline, .. }: ChangedRun) -> Value {
-        self.return_to_own_run();
-        let mut replay = Session::new(scenario, Some(self.seed), self.lang);
-        replay.end = outline.end;
-        self.own_run = Some(Box::new(self.hand_over_to(replay)));
-        json!({"replay": {"info": self.info(), "text": self.scenario.source.text, "t": 0}})
-    }
-
-    fn return_to_own_run(&mut self) {
-        if let Some(own_run) = self.own_run.take() {
-            self.hand_over_to(*own_run);
+    fn compare_with(&mut self, changed: ChangedRun) -> Result<Value, Error> {
+        if self.other_run.as_ref().is_some_and(|it| matches!(it.subject, Subject::Review(_))) {
+            self.show_run(0);
         }
-    }
-
-    /// Puts another run on the page, and returns the one that was there.
-    fn hand_over_to(&mut self, mut next: Session) -> Session {
-        next.coach = std::mem::take(&mut self.coach);
-        next.lang = self.lang;
-        std::mem::replace(self, next)
+        let mut replay = Session::new(changed.scenario, Some(self.seed), self.lang);
+        replay.end = changed.outline.end;
+        replay.outline = changed.outline;
+        self.pair_with(replay, Subject::Review(changed.change))
     }
 
     /// Returns the coach's part of a frame, for the moment that the branch has been prepared for.

@@ -36,7 +36,8 @@ pub(super) struct ViewOptions {
     pub failover: Option<usize>,
     /// See [`Cue::stopped_for`].
     pub stopped_for: Dur,
-    pub figure: MainFigure,
+    /// `None` leaves the choice to the lesson.
+    pub figure: Option<MainFigure>,
     /// See [`Cue::row`].
     pub row: Option<usize>,
     pub search: String,
@@ -47,18 +48,19 @@ pub(super) struct ViewOptions {
 impl ViewOptions {
     /// Combines them with what the card of a lesson asks of the stage.
     fn cue(&self, card: Option<&Card>) -> Cue {
+        let lesson = card.map(|card| card.cue.clone()).unwrap_or_default();
         Cue {
             eyes: self.observer,
             is_lesson: card.is_some(),
-            selected: self.selected.unwrap_or(0),
+            selected: self.selected.unwrap_or(lesson.selected),
             packet: self.packet,
             room: self.room,
             failover: self.failover,
             stopped_for: self.stopped_for,
-            figure: self.figure,
+            figure: self.figure.unwrap_or(lesson.figure),
             row: self.row,
             search: self.search.clone(),
-            ..card.map(|card| card.cue.clone()).unwrap_or_default()
+            ..lesson
         }
     }
 }

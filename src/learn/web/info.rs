@@ -22,6 +22,8 @@ impl Session {
             "seed": self.seed,
             "changes": self.changes(),
             "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get(self.lang))),
+            "compared": self.comparison_info(),
+            "place": self.other_run.as_ref().map(|other| 1 - other.place),
             "model": MODEL,
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
@@ -43,6 +45,10 @@ impl Session {
         if self.scenario.lesson.as_ref().is_some_and(|lesson| lesson.draws_incident()) {
             info["drawsIncident"] = true.into();
         }
+        if self.coach.is_replaying() {
+            let source = &self.scenario.source;
+            info["link"] = json!({"text": source.text, "set": source.settings});
+        }
         info
     }
 
@@ -61,7 +67,7 @@ fn origin(branch: &Branch, lang: Lang) -> Value {
 }
 
 /// Returns the user's actions in a branch as console lines, each with its time.
-fn action_lines(branch: &Branch) -> Value {
+pub(super) fn action_lines(branch: &Branch) -> Value {
     let actions = branch.actions().iter();
     actions.map(|(at, action)| json!([branch.relative(*at), steps::line(action)])).collect()
 }

@@ -172,6 +172,7 @@ impl Session {
             "hasMoved": change.has_moved,
             "from": key_moment.unwrap_or(clock.from).0,
             "to": key_moment.unwrap_or(clock.to).0,
+            "figure": self.card(self.branch().formed_at()).map(|card| card.cue.figure),
             "leastSpeed": clock.min_speed(),
             "speed": path.lesson_speed().map(|index| SPEEDS[index]),
             "hasPassed": path.has_passed(),

@@ -7,6 +7,7 @@
 
 mod buttons;
 mod coach;
+mod comparison;
 mod frame;
 mod info;
 mod lesson;
@@ -31,6 +32,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use self::comparison::{OpenComparison, OtherRun};
 use crate::learn::player::adviser::Consultation;
 use crate::learn::player::branch::Branch;
 use crate::learn::player::branches::Branches;
@@ -63,8 +65,8 @@ pub struct Session {
     consultation: Option<Consultation>,
     connection: PromptConnection,
     coach: Coach,
-    /// The reader's own run, while this session replays its faults with a change.
-    own_run: Option<Box<Session>>,
+    other_run: Option<Box<OtherRun>>,
+    comparison: Option<OpenComparison>,
 }
 
 /// The result of [`Session::ask`].
@@ -88,7 +90,8 @@ impl Session {
         Session {
             coach: Coach::new(&scenario.source),
             outline: Outline::of(&scenario),
-            own_run: None,
+            other_run: None,
+            comparison: None,
             scenario,
             lang,
             seed,

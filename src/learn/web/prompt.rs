@@ -28,6 +28,7 @@ impl Session {
         selected: usize,
     ) -> Result<Value, Error> {
         let line = &*self.scenario.source.secrets.in_line(line);
+        self.comparison = None;
         let greeting = self.add_nodes_of(line)?;
         let mut result = self.run_line(t, line, selected)?;
         if let Some(greeting) = greeting {
@@ -145,7 +146,7 @@ impl Session {
             return Err(Error::new(checked.needless.join(" ")));
         }
         self.follow_advice();
-        self.coach.close_review();
+        self.close_review();
         self.act(t, checked.actions)?;
         let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
         // The page has yet to play this time, so only a copy of the advice runs ahead.

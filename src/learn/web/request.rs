@@ -24,6 +24,9 @@ impl Session {
         let t = self.branch().absolute(request["t"].as_i64().unwrap_or(0));
         let options = self.view_options(request)?;
         let selected = options.selected.unwrap_or(0);
+        if let Some(reply) = self.ask_comparison(request, options.room) {
+            return reply;
+        }
         match request["do"].as_str().unwrap_or_default() {
             "info" => Ok(self.info()),
             "work" => self.work(request["events"].as_u64().unwrap_or(DEFAULT_EVENTS)),
@@ -41,7 +44,15 @@ impl Session {
                 Ok(json!({}))
             }
             "menu" => Ok(self.use_menu(request)),
-            "branch" => Ok(self.switch_branch(request["branch"].as_u64().unwrap_or(0) as usize)),
+            "branch" => {
+                self.switch_branch(request["branch"].as_u64().unwrap_or(0) as usize);
+                Ok(self.info())
+            }
+            "compare" => self.compare(request["branch"].as_u64().map(|index| index as usize)),
+            "openCompared" => {
+                let now = Dur(request["t"].as_u64().unwrap_or(0));
+                Ok(self.open_compared(usize::from(request["place"] == 1), now))
+            }
             "save" => self.save(),
             "teach" => {
                 self.coach = Coach::default();
@@ -63,7 +74,7 @@ impl Session {
             packet: serde_json::from_value(request["packet"].clone()).ok(),
             room: serde_json::from_value(request["room"].clone()).unwrap_or_default(),
             failover: request["failover"].as_u64().map(|index| index as usize),
-            figure: serde_json::from_value(request["figure"].clone()).unwrap_or_default(),
+            figure: serde_json::from_value(request["figure"].clone()).ok(),
             row: request["row"].as_u64().map(|id| id as usize),
             search: request["search"].as_str().unwrap_or_default().into(),
             skips_protection: false,
@@ -108,22 +119,29 @@ impl Session {
         branch.relative(branch.moment(self.lang).previous_moment(&self.outline))
     }
 
-    fn switch_branch(&mut self, index: usize) -> Value {
-        self.coach.close_review();
+    pub(super) fn switch_branch(&mut self, index: usize) {
+        self.close_review();
         self.consultation = None;
+        self.comparison = None;
         self.branches.switch_to(index);
-        self.info()
     }
 
     /// Simulates about `events` events of the current branch.
     fn work(&mut self, events: u64) -> Result<Value, Error> {
         let end = self.end_time();
-        let branch = self.branch_mut();
-        // The turn after the last event lets the shown timeline know the whole run.
-        let done = branch.is_simulated_to(end);
-        branch.work(end, events)?;
+        let is_replay = self.path.is_none() && !self.outline.is_sandbox;
+        let branch = self.branches.current_mut();
+        let mut done = false;
+        if is_replay && branch.is_formed() && branch.totals_at_end().is_none() {
+            branch.find_end(&self.outline, events);
+            self.end = self.end.max(branch.end(&self.outline).since(branch.formed_at()));
+        } else {
+            // The turn after the last event lets the shown timeline know the whole run.
+            done = branch.is_simulated_to(end);
+            branch.work(end, events)?;
+        }
         let known = branch.relative(branch.simulated_to());
-        Ok(json!({"formed": branch.is_formed(), "known": known, "done": done}))
+        Ok(json!({"formed": branch.is_formed(), "known": known, "done": done, "end": self.end.0}))
     }
 
     /// Serialises the current branch as a scenario file.

@@ -28,12 +28,16 @@ pub fn source(request: &Value) -> Result<Source, Error> {
     if let Some(model) = request["model"].as_u64() {
         source.text = steps::with_key(&source.text, "model", &model.to_string());
     }
-    let set = request["set"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let set: Vec<Setting> = set.map(str::parse).collect::<Result<_, _>>()?;
+    let set = settings(&request["set"])?;
     if !set.is_empty() {
         source = source.varied(&set, scenario::Directives::Known)?;
     }
     Ok(source)
+}
+
+/// Parses a list of `KEY=VALUE`. A missing list is empty.
+pub(super) fn settings(list: &Value) -> Result<Vec<Setting>, Error> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::parse).collect()
 }
 
 fn unknown_scenario(name: &str, request: &Value) -> String {

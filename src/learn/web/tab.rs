@@ -3,10 +3,10 @@
 
 use serde_json::{Value, json};
 
-use super::{Reply, Session, library, misuse, source};
+use super::{Reply, Session, library, misuse, scenarios::settings, source};
+use crate::learn::player::comparison::{Subject, SweptRun};
 use crate::learn::player::path::LessonPath;
-use crate::scenario::Secrets;
-use crate::scenario::Source;
+use crate::scenario::{Directives, Secrets, Source, vary::Setting};
 use engine::base::Error;
 use engine::base::error;
 use engine::base::{Dur, Lang};
@@ -18,12 +18,14 @@ const MAX_BEYOND_END: Dur = Dur::secs(600);
 pub(crate) struct Tab {
     /// The scenario that the user has named on the command line.
     named: Option<Source>,
+    /// The runs of its `--sweep`.
+    sweep: Option<[SweptRun; 2]>,
     session: Option<Session>,
 }
 
 impl Tab {
-    pub fn of(named: Source) -> Tab {
-        Tab { named: Some(named), session: None }
+    pub fn of(named: Source, sweep: Option<[SweptRun; 2]>) -> Tab {
+        Tab { named: Some(named), sweep, session: None }
     }
 
     /// Handles a request of the page. An error is a reply too.
@@ -42,7 +44,7 @@ impl Tab {
     fn reply(&mut self, request: &Value, lang: Lang) -> Reply {
         match request["do"].as_str() {
             Some("open") => {
-                let session = Session::open(self.source(request)?, request["seed"].as_u64(), lang)?;
+                let session = self.open(request, lang)?;
                 let link = link_parts(request, &session.scenario.source.secrets);
                 let mut info = self.session.insert(session).info();
                 info["link"] = link;
@@ -58,6 +60,28 @@ impl Tab {
                 session.ask(request)
             }
         }
+    }
+
+    /// Opens the run that a request names. A sweep opens two, and compares them.
+    fn open(&self, request: &Value, lang: Lang) -> Result<Session, Error> {
+        let seed = request["seed"].as_u64();
+        let source = self.source(request)?;
+        let Ok(settings) = <[Setting; 2]>::try_from(settings(&request["sweep"])?) else {
+            return Session::open(source, seed, lang);
+        };
+        let swept = |place: usize| match &self.sweep {
+            Some(runs)
+                if runs[0].source.text == source.text && runs[place].setting == settings[place] =>
+            {
+                Ok(runs[place].source.clone())
+            }
+            _ => source.varied(&settings[place..=place], Directives::Known),
+        };
+        let mut first = Session::open(swept(0)?, seed, lang)?;
+        let second = Session::open(swept(1)?, Some(first.seed), lang)?;
+        let secrets = &source.secrets;
+        first.pair_with(second, Subject::Sweep(settings.map(|it| secrets.in_setting(&it))))?;
+        Ok(first)
     }
 
     /// The page knows only the text of the named scenario, and not where its files are. Nodes that
@@ -78,8 +102,9 @@ impl Tab {
 /// Returns the text and the settings of a request with stand-ins, for the page's link.
 fn link_parts(request: &Value, secrets: &Secrets) -> Value {
     let text = request["text"].as_str().map(|text| secrets.in_scenario(text));
-    let settings = request["set"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let settings = settings.filter_map(|setting| setting.parse().ok());
-    let set = Vec::from_iter(settings.map(|setting| secrets.in_setting(&setting).to_string()));
-    json!({"text": text, "set": set})
+    let hidden = |list: &Value| {
+        let settings = settings(list).unwrap_or_default();
+        Vec::from_iter(settings.iter().map(|setting| secrets.in_setting(setting).to_string()))
+    };
+    json!({"text": text, "set": hidden(&request["set"]), "sweep": hidden(&request["sweep"])})
 }

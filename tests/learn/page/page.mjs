@@ -138,9 +138,9 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await buttonNamed(page, "Lesson 18 explains this").waitFor();
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
   const phases = await page.locator(".phase .name").allTextContents();
-  assert.match(phases.join(), /^1 silence,2 agreement,3 (election )?delay,4 votes$/);
+  assert.match(phases.join(), /^silence,agreement,(election )?delay,votes/);
   const lanes = await page.locator(".lane").allTextContents();
-  assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*✓[^]*^n5.*●[^]*^app.*×/m);
+  assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*FAIL[^]*^n5.*master[^]*^app.*fail/m);
 
   // The timeline and the comparison agree about the outage.
   await goToSecond(page, 60);

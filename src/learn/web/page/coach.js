@@ -21,7 +21,9 @@ function followCoach({ menu, compared, own }, line) {
   } else if (compared) {
     const wasReplaying = view.frame.coach.isReplaying;
     view.review = [wasReplaying && view.review ? view.review[0] : Math.floor(view.t), line];
-    Object.assign(view, { t: 0, sweep: [] });
+    // The reviewed run of a sweep keeps its own setting.
+    const set = [...view.set, ...view.sweep.splice(view.info.place ?? 0, 1)];
+    Object.assign(view, { t: 0, set, sweep: [] });
     showRun(compared);
     play(true);
   } else if (own) showRun(own);

@@ -91,7 +91,7 @@ class TimePlot {
    */
   phase(phase) {
     const { from, to, trueFrom, trueTo, name, took, rule } = phase;
-    const state = phase.isCurrent ? "current" : took ? "over" : "coming";
+    const state = phase.tookInk === "warn" ? "current" : "";
     const group = shape("g", { class: classOf(`phase ${state}`, phase) });
     const top = BAR_HEIGHT + FUNNEL_HEIGHT;
     const [left, right] = [this.x(from), this.x(to) - 1];
@@ -114,7 +114,7 @@ class TimePlot {
       this.box("column", from, to, top, this.height - top),
       shape("path", { class: "edge", d: `M${left - 0.5} ${top}V${this.height}` }),
       this.text({ text: name, ink: took ? "text" : "faint" }, left + 6, top + 9, room, "name"),
-      this.text({ text: took, ink: phase.isCurrent ? "warn" : "text" }, tookX, tookY, room, "took"),
+      this.text({ text: took, ink: phase.tookInk }, tookX, tookY, room, "took"),
       this.text({ text: isCrowded && took ? "" : rule, ink: "faint" }, left + 6, top + 22, room),
     );
     return group;

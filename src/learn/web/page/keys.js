@@ -122,7 +122,7 @@ const PLAYER_KEYS = [
   ["ArrowRight", "k_right", () => sideways(1)],
   ["ArrowLeft", "k_left", () => sideways(-1)],
   ["Home", "k_begin", () => goToTime(0)],
-  ["End", "k_end", () => goToTime(endOfRun())],
+  ["End", "k_end", () => goToTime(view.comparison ? endOfRun() : Infinity)],
   ["+", "k_faster", () => changeSpeed(1)],
   ["=", "", () => changeSpeed(1)],
   ["-", "k_slower", () => changeSpeed(-1)],

@@ -27,6 +27,7 @@ function follow(move) {
   if (move.isNewRun) begin(move.info);
   else if (move.info.end === view.info.end) view.info = move.info;
   else setInfo(move.info);
+  view.figure = move.figure;
   if (move.hasMoved) {
     note("");
     const { to, leastSpeed, speed } = move;

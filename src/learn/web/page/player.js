@@ -188,6 +188,7 @@ function work(ms) {
       return;
     }
     view.done = w.done;
+    view.info.end = w.end ?? view.info.end;
     // The run bar and a comparison show what is still to come.
     if (view.done) loadFrame();
     if (w.formed) view.known = Math.max(view.known, Math.min(w.known, view.info.end));
@@ -289,7 +290,9 @@ function setFigureRoom(room) {
 function seek(t) {
   view.packet = view.row = null;
   view.t = clamp(Math.round(t), 0, endOfRun());
-  reach(view.t + LOOK_AHEAD);
+  reach(t + LOOK_AHEAD);
+  // The work may have found a later end.
+  view.t = clamp(Math.round(t), 0, endOfRun());
   loadFrame();
 }
 

@@ -116,7 +116,8 @@ interface Info {
 /** The name is empty for the original run. */
 interface BranchInfo { name: string; parted: Micros | null; parent: number | null }
 
-interface Work { formed: boolean; known: Micros; done: boolean; error?: string }
+/** A run gets a later `end` if its failover or a command is still under way. */
+interface Work { formed: boolean; known: Micros; done: boolean; end?: Micros; error?: string }
 
 /** A fraction of real time. */
 type Speed = [number, number];
@@ -308,7 +309,7 @@ interface TimeFigure {
   lit: boolean;
 }
 
-interface PhaseColumn { from: number; to: number; name: string; took: string; rule: string; trueFrom: number; trueTo: number; trueLabel: string; isCurrent: boolean; lit: boolean }
+interface PhaseColumn { from: number; to: number; name: string; took: string; tookInk: Ink; rule: string; trueFrom: number; trueTo: number; trueLabel: string; lit: boolean }
 interface Lane { name: [Span, Span]; spans: LaneSpan[]; lit: boolean }
 interface LaneSpan { from: number; to: number; label: string; meaning: string; tone: Tone }
 type Tone = "calm" | "active" | "doubt" | "harm" | { owner: Ink };
@@ -349,6 +350,8 @@ interface Move {
   hasMoved: boolean;
   from: Micros;
   to: Micros;
+  /** The figure that the text is about. */
+  figure: string;
   leastSpeed: number;
   /** The speed that the lesson sets. */
   speed: Speed | null;

@@ -83,6 +83,8 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     assert!(refusal(&mut session, t, "review 9").contains("no row `9`"));
 
     enter(&mut session, t, menu["pick"]["line"].as_str().expect("a line"));
+    assert_ne!(ask(&mut session, json!({"do": "info"}))["compared"], Value::Null);
+    ask(&mut session, json!({"do": "openCompared", "place": 1, "t": t}));
     form(&mut session);
     let status = |frame: Value| frame["stage"]["status"][0]["text"].clone();
     assert_eq!(status(see(&mut session, SECOND)), "healthy");
@@ -94,7 +96,7 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     let promise = format!("`down-after-milliseconds=1600ms`. Outage: {outage}, not 6.");
     assert!(caption.contains(&promise), "{caption}");
 
-    assert_eq!(enter(&mut session, t, "review back")["own"], own);
+    assert_eq!(enter(&mut session, t, "review back")["own"]["actions"], own["actions"]);
     assert_eq!(see(&mut session, t), own_frame);
 }
 

@@ -3,6 +3,8 @@
 mod answers;
 mod captions;
 mod coach;
+mod comparison;
+mod replay;
 mod stage;
 
 use serde_json::{Value, json};
@@ -280,9 +282,13 @@ fn a_blind_exercise_has_no_details_and_no_buttons() {
     let t = follow(&mut session, &moved);
     let frame = ask(&mut session, json!({"do": "see", "t": t, "node": 1, "as": 0}));
     assert_eq!(frame["stage"], see(&mut session, t)["stage"]);
-    for hidden in [&frame["actions"], &frame["guide"]] {
+    let bar = &frame["stage"]["bar"];
+    for hidden in [&frame["actions"], &frame["guide"], &bar["marks"], &bar["stretches"]] {
         assert_eq!(*hidden, json!([]));
     }
+    let events = ask(&mut session, json!({"do": "see", "t": t, "figure": "events"}));
+    assert_eq!(events["stage"]["list"], Value::Null);
+    assert_eq!(ask(&mut session, json!({"do": "moment", "t": t})), t + 1_000_000);
 }
 
 #[test]
