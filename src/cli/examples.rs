@@ -10,6 +10,7 @@ const EXAMPLES: &[(&str, &str, Localized)] = &[
     ("slotscope", "slot --bench", localized("Benchmark slot hashing", "测试槽哈希的速度")),
     ("play", "play 1", localized("Take the first lesson", "学习第一课")),
     ("play", "play failover", localized("Watch a failover, rewind it, and type faults such as `kill n2`", "观看故障转移，可以回退，也可以输入 `kill n2` 这样的故障")),
+    ("play", "play failover --sweep cluster-node-timeout=2s,15s", localized("Compare two settings on one clock", "在同一个时钟上比较两种设置")),
     ("lessons", "lessons", localized("List the lessons", "列出课程")),
     ("lessons", "lessons 18 --lang zh", localized("Print lesson 18 in Chinese", "输出第 18 课的中文版")),
     ("run", "run failover", localized("Kill a master of a cluster", "杀掉集群中的一个主节点")),

@@ -101,8 +101,7 @@ fn value_count_error(sweep: &Sweep) -> Error {
             "请再写一个，例如 `--sweep {key}={first},OTHER`。只运行一次请用 --set"
         ),
         [.., last] => {
-            let both = format!("{first},{last}");
-            let values = shell_quote(&both);
+            let values = format!("{},{}", shell_quote(first), shell_quote(last));
             text!(
                 "choose two, as in `--sweep {key}={values}`. `slotscope lab` compares more",
                 "请选两个，例如 `--sweep {key}={values}`。要比较更多取值，请用 `slotscope lab`"

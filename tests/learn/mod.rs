@@ -2,4 +2,5 @@
 
 pub(crate) mod lessons;
 mod play;
+mod sweep;
 pub(crate) mod tui;

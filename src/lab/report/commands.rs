@@ -74,9 +74,10 @@ impl Study<'_> {
     pub(super) fn comparison_command(&self, points: [usize; 2], sweep: usize, seed: u64) -> String {
         let grid = self.results.grid;
         let Sweep { key, values } = &grid.identity.sweeps[sweep];
-        let values = points.map(|point| values[grid.points[point].at[sweep]].as_str()).join(",");
+        let values =
+            points.map(|point| shell_quote(&values[grid.points[point].at[sweep]])).join(",");
         let command = self.command_without(Some(key), points[0], seed);
-        format!("{command} --sweep {}={}", shell_quote(key), shell_quote(&values))
+        format!("{command} --sweep {}={values}", shell_quote(key))
     }
 
     fn command_without(&self, key: Option<&str>, point: usize, seed: u64) -> String {

@@ -47,6 +47,14 @@ const STORIES: &[(i32, &[&str])] = &[
             "run saved.toml -v",
         ],
     ),
+    (
+        0,
+        &[
+            "export all.toml SET --sweep tls-key-file-pass=made-up-InSweep,made-up-InFile \
+         --svg a.svg --until 1s --cast a.cast",
+            "play inline.toml --sweep tls-key-file-pass=made-up-A,made-up-B --picture b.svg",
+        ],
+    ),
     (0, &["play all.toml SET --at 750ms --picture a.svg"]),
     (
         0,
@@ -91,6 +99,10 @@ const STORIES: &[(i32, &[&str])] = &[
             "run all.toml --set 'user=app on >made-up-A +nothing'",
             "run all.toml --set 'replication.config={requirepass=made-up-A}'",
             "lab all.toml --sweep requirepass=made-up-A,made-up-A",
+            "play all.toml --sweep requirepass=made-up-A",
+            "play all.toml --sweep requirepass=made-up-A,made-up-A",
+            "play all.toml --sweep hz=9,10 --sweep requirepass=made-up-A,made-up-B",
+            "export all.toml --svg a.svg --sweep requirepass=made-up-A,made-up-B,made-up-C",
             "serve --password made-up-A --config hz=never",
             "serve all.toml --password made-up-A",
             "export all.toml --svg a.svg --do 'n9> AUTH made-up-A'",

@@ -31,13 +31,17 @@ fn replays_the_faults_with_a_change_and_returns() {
 
     user.ctrl('r').sees("Left alone, your run has").sees("1 cluster-node-timeout=1600ms");
     user.sees("if a master freezes").press(KeyCode::Enter);
-    user.sees("Replay with cluster-node-timeout=1600ms. Outage: ").sees("healthy");
-    user.until("n1 is down").sees("Replay with");
+    user.sees("Your run ─").sees("With cluster-node-timeout=1600ms ─").sees("So far");
+    user.sees_no("original run").until("With the change: n1 is down");
+    user.type_in("2").sees("Replay with cluster-node-timeout=1600ms. Outage: ");
     // The user's own run had no new master before 7 s.
     user.enter("go 5").sees("copy of n2").sees("● n4");
-
     user.ctrl('r').sees("✓ 1 cluster-node-timeout").sees("Your own run").press(KeyCode::Esc);
-    user.sees("Replay with").press(KeyCode::Esc).sees_no("Replay with").sees(&own);
+
+    user.sees("Replay with").press(KeyCode::Esc).sees("n1 has been silent for 4.0 s");
+    user.type_in("1").sees_no("Replay with").sees_no("● n4");
+    user.type_in("|2").sees("Replay with").type_in("|");
+    user.press(KeyCode::Esc).sees_no("Replay with").sees(&own);
 }
 
 #[test]

@@ -4,55 +4,68 @@ use std::sync::Arc;
 
 use super::table::longest_outage;
 use super::{Subject, names::RunName, survey::RunSummary};
-use crate::learn::player::stage::{Scene, Span};
-use crate::learn::player::{ink::Ink, text::about, totals::Totals};
+use crate::learn::player::stage::Scene;
+use crate::learn::player::{text::about, totals::Totals};
 use crate::support::report::counted;
 use engine::base::{Dur, tr};
 
 /// Outages that differ by less count as equally long.
 const NOTICEABLE: Dur = Dur::ms(100);
 
-pub(super) fn sentences(
-    subject: &Subject,
+/// Tells of a run that is in trouble, or else of the difference so far.
+pub(super) fn news(
     names: &[RunName; 2],
     scenes: &[Scene<'_>; 2],
     so_far: &[Arc<Totals>; 2],
     summaries: &[RunSummary; 2],
-) -> Vec<Span> {
-    let mut texts = Vec::new();
-    let in_trouble = Vec::from_iter((0..scenes.len()).filter(|&run| scenes[run].is_in_trouble()));
+) -> Option<String> {
+    let in_trouble = (0..scenes.len()).filter(|&run| scenes[run].is_in_trouble());
     // Where both are in trouble, the one that gets out of it first has the news.
-    let told = in_trouble.into_iter().min_by_key(|&run| longest_outage(&summaries[run].totals));
-    match told {
-        Some(run) => {
-            let lead_in = &names[run].lead_in;
-            let news = scenes[run].guide(None, None).sentences.into_iter().next();
-            texts.extend(news.map(|news| tr!("{lead_in}: {}", "{lead_in}：{}", news.text)));
-        }
-        None => texts.extend(difference(names, so_far)),
-    }
-    let [first, second] = summaries;
-    texts.push(match subject {
-        Subject::Branches => {
-            tr!("Both branches are the same up to where they part.", "两个分支在分开之前完全相同。")
-        }
-        _ if first.changes == second.changes && !first.changes.is_empty() => {
-            tr!("Both runs have the same seed and the same faults.", "两次运行的种子和故障都相同。")
-        }
-        _ => tr!("Both runs have the same seed.", "两次运行的种子相同。"),
-    });
-    let mut spans = Vec::from_iter(texts.into_iter().map(|text| Span::new(text, Ink::Text)));
-    if !matches!(subject, Subject::Branches) {
-        let hint = tr!(
-            "One seed is one example: `slotscope lab` repeats it with many.",
-            "一个种子只是一个例子：`slotscope lab` 会用很多种子重复它。"
-        );
-        spans.push(Span::new(hint, Ink::Voice));
-    }
-    spans
+    let Some(run) = in_trouble.min_by_key(|&run| longest_outage(&summaries[run].totals)) else {
+        return difference(names, so_far);
+    };
+    let lead_in = &names[run].lead_in;
+    let news = scenes[run].guide(None, None).sentences.into_iter().next()?;
+    Some(tr!("{lead_in}: {}", "{lead_in}：{}", news.text))
 }
 
-/// Names the gravest harm in which the runs have differed so far.
+/// Says why the lanes show more than the table counts.
+pub(super) fn early_end(summaries: &[RunSummary; 2], now: i64) -> Option<String> {
+    let run = summaries.iter().find(|run| run.is_cut_short() && run.end < now)?;
+    let end = about(Dur(run.end as u64));
+    Some(tr!(
+        "The scenario ends at {end}, and the table counts only until then.",
+        "场景在 {end} 结束，表格只统计到那时。"
+    ))
+}
+
+/// Says what the runs have in common, and how far one seed can be trusted.
+pub(super) fn background(subject: &Subject, [first, second]: &[RunSummary; 2]) -> Vec<String> {
+    let times = |run: &RunSummary| Vec::from_iter(run.changes.iter().map(|(at, _)| *at));
+    let has_same_faults = match subject {
+        Subject::Branches => {
+            return vec![tr!(
+                "Both branches are the same until they part.",
+                "两个分支在分开之前完全相同。"
+            )];
+        }
+        // A change may add nodes, which a partition then names too.
+        Subject::Review(_) => times(first) == times(second),
+        Subject::Sweep(_) => first.changes == second.changes,
+    };
+    let shared = if has_same_faults && !first.changes.is_empty() {
+        tr!("Both runs have the same seed and steps.", "两次运行的种子和步骤都相同。")
+    } else {
+        tr!("Both runs have the same seed.", "两次运行的种子相同。")
+    };
+    let hint = tr!(
+        "One seed is one example: `slotscope lab` repeats it with many.",
+        "一个种子只是一个例子：`slotscope lab` 会用很多种子重复它。"
+    );
+    vec![shared, hint]
+}
+
+/// Names the harms in which the runs have differed so far.
 fn difference(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> Option<String> {
     let worse = |amount: fn(&Totals) -> u64| {
         let [first, second] = [amount(&totals[0]), amount(&totals[1])];

@@ -95,6 +95,18 @@ impl Comparison {
         })
     }
 
+    /// Returns the time to show, for a user who comes from `now`. The scale of a sandbox makes room
+    /// for that time, unless both runs have long been calm.
+    pub fn open_at(&mut self, now: i64) -> i64 {
+        let is_endless = self.is_endless();
+        let is_calm = self.summaries.iter().flatten().all(|summary| summary.has_recovered);
+        let Some(scale) = &mut self.scale else { return now };
+        if is_endless && (!is_calm || now - scale.to <= scale.to - scale.from) {
+            *scale = scale.stretched_to(now);
+        }
+        now.clamp(scale.from, scale.to)
+    }
+
     /// Returns the time at which the scale begins.
     pub fn start(&self) -> i64 {
         self.scale.map_or(0, |scale| scale.from)
@@ -203,12 +215,15 @@ impl Comparison {
         }
 
         let so_far = runs.map(Branch::totals);
-        frame.table = Some(if self.is_endless() {
-            table::so_far(&names, &so_far)
+        let mut sentences = Vec::from_iter(caption::news(&names, &scenes, &so_far, summaries));
+        if self.is_endless() {
+            frame.table = Some(table::so_far(&names, &so_far));
         } else {
-            table::at_the_end(&names, summaries, frame.to)
-        });
-        frame.caption = caption::sentences(&self.subject, &names, &scenes, &so_far, summaries);
+            frame.table = Some(table::at_the_end(&names, summaries));
+            sentences.extend(caption::early_end(summaries, frame.now));
+        }
+        sentences.extend(caption::background(&self.subject, summaries));
+        frame.caption = sentences.into_iter().map(|text| Span::new(text, Ink::Text)).collect();
 
         let [first, second] = [0, 1].map(|index| {
             let run = runs[index];

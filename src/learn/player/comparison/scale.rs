@@ -42,7 +42,12 @@ impl Scale {
         if last <= end && runs.iter().all(is_harmless) {
             to = to.max(end);
         }
-        Scale { from, to: (to + SECOND - 1) / SECOND * SECOND }
+        Scale { from, to: from }.stretched_to(to)
+    }
+
+    /// Returns a scale that ends at a whole second, and no earlier than `time`.
+    pub fn stretched_to(self, time: i64) -> Scale {
+        Scale { to: self.to.max((time + SECOND - 1) / SECOND * SECOND), ..self }
     }
 
     /// Returns a scale that also has `now`. It grows in leaps, so that the bands rarely move.

@@ -22,6 +22,13 @@ pub(super) struct RunSummary {
     pub changes: Vec<(Dur, Action)>,
 }
 
+impl RunSummary {
+    /// Whether the scenario ends while more is still to happen.
+    pub fn is_cut_short(&self) -> bool {
+        self.last_news > Some(self.end)
+    }
+}
+
 pub(super) struct Survey {
     pub outline: Outline,
     /// Follows the run from its end, or in a sandbox from the last action, until it has recovered.

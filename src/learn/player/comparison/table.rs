@@ -3,26 +3,21 @@
 use std::sync::Arc;
 
 use super::{ResultRow, ResultTable, names::RunName, survey::RunSummary};
-use crate::learn::player::stage::{Span, format_clock};
+use crate::learn::player::stage::Span;
 use crate::learn::player::{ink::Ink, text::about, totals::Totals};
 use crate::support::report::grouped;
 use engine::base::{Dur, tr};
+use engine::check::ledger::RequestCounts;
 
 pub(super) fn so_far(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> ResultTable {
     table(tr!("So far", "到目前为止"), names, [&totals[0], &totals[1]])
 }
 
-/// `shown_to` is the end of the scale, which may lie beyond the end of the scenario.
-pub(super) fn at_the_end(
-    names: &[RunName; 2],
-    [first, second]: &[RunSummary; 2],
-    shown_to: i64,
-) -> ResultTable {
-    let is_cut_short = |run: &RunSummary| run.end < shown_to && run.last_news > Some(run.end);
-    let cut_short = [first, second].into_iter().find(|run| is_cut_short(run));
+pub(super) fn at_the_end(names: &[RunName; 2], [first, second]: &[RunSummary; 2]) -> ResultTable {
+    let cut_short = [first, second].into_iter().find(|run| run.is_cut_short());
     let title = match cut_short {
         Some(run) if first.end == second.end => {
-            let end = format_clock(run.end);
+            let end = about(Dur(run.end as u64));
             tr!("At the end ({end})", "结束时（{end}）")
         }
         _ => tr!("At the end", "结束时"),
@@ -53,7 +48,16 @@ fn table(title: String, names: &[RunName; 2], totals: [&Totals; 2]) -> ResultTab
     ];
     let row =
         |(name, totals): (&RunName, _)| ResultRow { name: name.row.clone(), cells: cells(totals) };
-    ResultTable { title, columns, rows: names.iter().zip(totals).map(row).collect() }
+    let mut table =
+        ResultTable { title, columns, rows: names.iter().zip(totals).map(row).collect() };
+    if totals.iter().any(|totals| totals.requests.stale_reads > 0) {
+        table.columns.push(tr!("stale reads", "读到旧值"));
+        for (row, totals) in table.rows.iter_mut().zip(totals) {
+            let RequestCounts { reads, stale_reads, .. } = totals.requests;
+            row.cells.push(count(stale_reads, reads > 0, Ink::Text));
+        }
+    }
+    table
 }
 
 fn cells(totals: &Totals) -> Vec<Span> {
@@ -63,19 +67,24 @@ fn cells(totals: &Totals) -> Vec<Span> {
     } else {
         Span::new(longest, Ink::Text)
     };
-    let writes = |count: u64, ink: Ink| {
-        if totals.has_writes() {
-            Span::new(grouped(count), ink)
-        } else {
-            Span::new(tr!("not measured", "未测量"), Ink::Faint)
-        }
-    };
     vec![
         outage,
-        writes(totals.failed(), Ink::Text),
-        writes(totals.lost(), if totals.lost() > 0 { Ink::Bad } else { Ink::Text }),
+        count(totals.failed(), totals.has_writes(), Ink::Text),
+        count(
+            totals.lost(),
+            totals.has_writes(),
+            if totals.lost() > 0 { Ink::Bad } else { Ink::Text },
+        ),
         Span::new(totals.takeovers.len().to_string(), Ink::Text),
     ]
+}
+
+fn count(count: u64, is_measured: bool, ink: Ink) -> Span {
+    if is_measured {
+        Span::new(grouped(count), ink)
+    } else {
+        Span::new(tr!("not measured", "未测量"), Ink::Faint)
+    }
 }
 
 pub(super) fn longest_outage(totals: &Totals) -> Dur {

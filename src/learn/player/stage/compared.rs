@@ -6,7 +6,7 @@ use super::{Cue, Phrase, Scene, Situation};
 use crate::learn::player::comparison::ComparedRun;
 use crate::learn::player::{ink::Ink, text::about};
 use crate::support::report::counted;
-use engine::base::{SimTime, tr};
+use engine::base::{Dur, SimTime, tr};
 
 impl Scene<'_> {
     pub fn compared(&self, name: Phrase, time: Range<SimTime>, cue: &Cue) -> ComparedRun {
@@ -103,7 +103,9 @@ impl Scene<'_> {
         let name = self.name(victim);
         let mut forms = Vec::new();
         if let Some(failover) = self.failover().filter(|failover| failover.victim == victim) {
-            let time = super::format_clock(self.now().since(failover.began).0 as i64);
+            // A typed fault begins a microsecond after the time on the clock.
+            let time =
+                super::format_clock((self.now().since(failover.began) + Dur::ms(1)).0 as i64);
             forms.push(tr!(self.lang, "{name} has been silent for {time}", "{name} 已沉默 {time}"));
         }
         forms.push(tr!(self.lang, "{name} is silent", "{name} 没有响应"));

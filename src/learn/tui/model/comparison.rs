@@ -247,17 +247,18 @@ impl Model {
     }
 
     pub(super) fn work_on_comparison(&mut self, events: u64) {
+        let now = self.relative(self.now());
         let Some((comparison, runs)) = self.comparison_and_runs() else { return };
         if let Err(why) = comparison.work(runs, events) {
             self.leave_comparison();
             self.playing = false;
             self.show_error(&why);
         } else if comparison.is_ready() {
-            let (start, end) = (comparison.start(), comparison.end());
+            let shown = comparison.open_at(now);
+            let goes_on = comparison.stop().is_none_or(|stop| shown < stop);
             let was_playing = self.playing;
-            let now = self.relative(self.now());
-            self.seek_both(now.clamp(start, end));
-            self.playing = was_playing && now < end;
+            self.seek_both(shown);
+            self.playing = was_playing && goes_on;
         }
     }
 

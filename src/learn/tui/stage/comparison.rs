@@ -6,28 +6,38 @@ use ratatui::layout::{Position, Rect};
 use super::run_bar::{self, Track};
 use super::{StageCanvas, columns, fitting, guide, header, map, timeline};
 use crate::learn::player::comparison::{ComparedRun, ComparisonFrame, ResultTable};
-use crate::learn::player::stage::{FigureRoom, Phrase, Span};
+use crate::learn::player::run_bar::RunBar;
+use crate::learn::player::stage::{FigureRoom, Phrase, Span, TimeFigure};
 use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
 
 /// The rows of a screen that are not for lanes, if its parts have blank rows between them.
 const ROWS_BESIDES_LANES: u16 = 22;
 const LEAST_LANES: u16 = 4;
 const MOST_LANES: u16 = 8;
-const MOST_CAPTION_ROWS: u16 = 3;
+/// The headings, and a row for each run.
+const TABLE_ROWS: u16 = 3;
 /// The least and the most blank columns before a column of the table.
 const COLUMN_GAPS: (u16, u16) = (2, 8);
 
-/// The rows of the parts whose height depends on the screen. They stay the same while it plays.
+/// The rows of the parts whose height depends on the screen.
 #[derive(Default)]
 struct Rows {
-    /// Above the first run, the second run, the table, the caption, the run bar and the keys.
-    gaps: [u16; 6],
+    below_header: u16,
     map: u16,
+    /// The second map of a partition takes this row.
     below_map: u16,
+    axis: u16,
     lanes: u16,
-    /// Whether the columns of the table have a row of their own below its title.
-    headings: u16,
+    between_lanes: u16,
+    /// After each run.
+    below_run: [u16; 2],
+    /// Whether the title of the table has a row of its own.
+    table_title: u16,
+    below_table: u16,
     caption: u16,
+    below_caption: u16,
+    bar: u16,
+    below_bar: u16,
 }
 
 impl Rows {
@@ -35,30 +45,39 @@ impl Rows {
     fn within(frame: &ComparisonFrame, height: u16) -> Rows {
         let has_map = u16::from(frame.runs.iter().any(|run| !run.maps.is_empty()));
         let lanes = frame.runs.iter().map(|run| run.figure.lanes.len()).max().unwrap_or(0) as u16;
-        let mut rows = Rows { map: has_map, lanes, caption: 2, ..Rows::default() };
-        let table = 3;
-        let needed = 2 * (1 + rows.map + lanes) + table + rows.caption + run_bar::ROWS;
+        let mut rows = Rows { lanes, caption: 1, bar: 1, ..Rows::default() };
+        let needed = 2 * (1 + lanes) + TABLE_ROWS + rows.caption + rows.bar;
         let mut free = height.saturating_sub(needed);
         let mut grant = |each: u16, count: u16| {
             let granted = if each * count <= free { each } else { 0 };
             free -= granted * count;
             granted
         };
-        for gap in [1, 2, 3, 0] {
-            rows.gaps[gap] = grant(1, 1);
-        }
-        rows.below_map = grant(has_map, 2);
-        rows.headings = grant(1, 1);
-        for gap in [4, 5] {
-            rows.gaps[gap] = grant(1, 1);
-        }
-        rows.caption += grant(MOST_CAPTION_ROWS - rows.caption, 1);
+        rows.caption += grant(1, 1);
+        rows.map = grant(has_map, 2);
+        rows.bar += grant(run_bar::ROWS - rows.bar, 1);
+        rows.below_run = [grant(1, 1), grant(1, 1)];
+        rows.below_table = grant(1, 1);
+        rows.below_header = grant(1, 1);
+        rows.below_map = grant(rows.map, 2);
+        rows.table_title = grant(1, 1);
+        rows.below_caption = grant(1, 1);
+        rows.below_bar = grant(1, 1);
+        rows.axis = grant(1, 2);
+        rows.caption += grant(1, 1);
+        rows.between_lanes = grant(1, 2 * lanes.saturating_sub(1));
         rows.map += grant(has_map, 2);
-        for gap in [1, 2, 3] {
-            rows.gaps[gap] += grant(1, 1);
-        }
+        rows.below_run = rows.below_run.map(|rows| rows + grant(1, 1));
         rows.map += grant(has_map, 2);
         rows
+    }
+
+    fn bar_area(&self, area: Rect) -> Rect {
+        Rect {
+            y: area.bottom().saturating_sub(self.bar + self.below_bar),
+            height: self.bar,
+            ..area
+        }
     }
 }
 
@@ -79,41 +98,40 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     let mut canvas = StageCanvas { buffer, theme: m.theme };
     header::draw_for_two_runs(m, &frame, &mut canvas, Rect { y: 0, height: 1, ..area });
     let rows = Rows::within(&frame, area.height);
-    let mut y = area.y;
-    for (run, gap) in frame.runs.iter().zip(rows.gaps) {
-        y = draw_run(run, &rows, &mut canvas, Rect { y: y + gap, height: 1, ..area });
+    let mut y = area.y + rows.below_header;
+    for (run, gap) in frame.runs.iter().zip(rows.below_run) {
+        y = draw_run(run, &rows, &mut canvas, Rect { y, height: 1, ..area }) + gap;
     }
     if let Some(table) = &frame.table {
-        let row = Rect { y: y + rows.gaps[2], height: 1, ..area };
-        y = draw_table(table, &rows, &mut canvas, row);
+        draw_table(table, &rows, &mut canvas, Rect { y, height: 1, ..area });
     }
-    let caption = Rect { y: y + rows.gaps[3], height: rows.caption, ..area };
+    let bar_area = rows.bar_area(area);
+    let y = bar_area.y.saturating_sub(rows.below_caption + rows.caption);
+    let caption = Rect { y, height: rows.caption, ..area };
     guide::draw(&caption_lines(&frame.caption, caption), &mut canvas, caption);
-    if let Some((bar, (track, bar_area))) = frame.bar.as_ref().zip(bar_place(&frame, area)) {
-        let mut bar = bar.clone();
+    if let Some((bar, track)) = frame.bar.as_ref().zip(track(&frame, area)) {
         // The line is as wide as the lanes, so its end is named above it.
-        let end_label = std::mem::take(&mut bar.end_label);
-        run_bar::draw(&bar, &track, &mut canvas, bar_area);
-        let width = columns(&end_label) + 1;
+        let line = RunBar { end_label: String::new(), ..bar.clone() };
+        run_bar::draw(&line, &track, &mut canvas, bar_area);
+        let width = columns(&bar.end_label) + 1;
         let label = Rect { x: area.right() - width, width, height: 1, ..bar_area };
         if canvas.is_blank(label) {
-            canvas.text(label.x + 1, label.y, &end_label, Ink::Faint);
+            canvas.text(label.x + 1, label.y, &bar.end_label, Ink::Faint);
         }
     }
 }
 
-fn bar_place(frame: &ComparisonFrame, area: Rect) -> Option<(Track, Rect)> {
+fn track(frame: &ComparisonFrame, area: Rect) -> Option<Track> {
     let figure = &frame.runs.first()?.figure;
-    let track = Track::new(frame.bar.as_ref()?, area.x + figure.gutter, figure.width);
-    let y = area.bottom().saturating_sub(run_bar::ROWS + Rows::within(frame, area.height).gaps[5]);
-    Some((track, Rect { y, height: run_bar::ROWS, ..area }))
+    Some(Track::new(frame.bar.as_ref()?, area.x + figure.gutter, figure.width))
 }
 
 /// Returns the time at a position on the run bar.
 pub(super) fn time_at(m: &Model, at: Position) -> Option<i64> {
     let frame = frame(m, m.area())?;
-    let (track, area) = bar_place(&frame, body(m.area()))?;
-    run_bar::time_at(frame.bar.as_ref()?, &track, area, at)
+    let area = body(m.area());
+    let bar_area = Rows::within(&frame, area.height).bar_area(area);
+    run_bar::time_at(frame.bar.as_ref()?, &track(&frame, area)?, bar_area, at)
 }
 
 /// Draws a run from `row` on, and returns the row after it.
@@ -141,9 +159,17 @@ fn draw_run(run: &ComparedRun, rows: &Rows, canvas: &mut StageCanvas<'_>, row: R
         canvas.text(row.x, bar.y + (height - 1) / 2, &name, Ink::Faint);
         map::draw_bar(shown, index, &run.writes, canvas, bar);
     }
-    let lanes = Rect { y: row.y + 1 + map_rows, height: rows.lanes, ..row };
-    timeline::draw_lanes(figure, canvas, lanes);
-    lanes.bottom()
+    let top = row.y + 1 + map_rows + rows.axis;
+    if rows.axis > 0 {
+        timeline::draw_ticks(figure, canvas, row.x + figure.gutter, top - 1);
+    }
+    let step = 1 + rows.between_lanes;
+    let mut single = TimeFigure { lanes: Vec::new(), ..figure.clone() };
+    for (index, lane) in figure.lanes.iter().enumerate() {
+        single.lanes = vec![lane.clone()];
+        timeline::draw_lanes(&single, canvas, Rect { y: top + index as u16 * step, ..row });
+    }
+    top + (rows.lanes * step).saturating_sub(rows.between_lanes)
 }
 
 /// Returns the longest form that fits, or else the beginning of the shortest.
@@ -152,8 +178,8 @@ fn within(phrase: &Phrase, room: u16) -> String {
     shorten(form.unwrap_or_default(), room.into())
 }
 
-/// Draws the table from `row` on, and returns the row after it.
-fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
+/// Draws the table from `row` on. A narrow screen omits its last columns.
+fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, row: Rect) {
     let mut widths = Vec::from_iter(table.columns.iter().map(|name| columns(name)));
     for result in &table.rows {
         for (width, cell) in widths.iter_mut().zip(&result.cells) {
@@ -161,6 +187,10 @@ fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, ro
         }
     }
     let (least_gap, most_gap) = COLUMN_GAPS;
+    let needed = |widths: &[u16]| widths.iter().map(|width| width + least_gap).sum::<u16>();
+    while widths.len() > 1 && columns(&table.title) + needed(&widths) > row.width {
+        widths.pop();
+    }
     let count = widths.len() as u16;
     let room = row.width.saturating_sub(widths.iter().sum());
     let name_room = room.saturating_sub(count * least_gap);
@@ -169,12 +199,12 @@ fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, ro
         names.iter().chain([&table.title]).map(|name| columns(name)).max().unwrap_or(0);
     let gap = (room.saturating_sub(name_width) / count).clamp(least_gap, most_gap);
 
-    if rows.headings > 0 {
+    if rows.table_title > 0 {
         canvas.title(row, &table.title, None, false);
     } else {
         canvas.text(row.x, row.y, &table.title, Ink::Strong);
     }
-    let top = row.y + rows.headings;
+    let top = row.y + rows.table_title;
     for (y, name) in (top + 1..).zip(&names) {
         canvas.text(row.x, y, name, Ink::Strong);
     }
@@ -187,16 +217,21 @@ fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, ro
             canvas.text(right - columns(&cell.text), y, &cell.text, cell.ink);
         }
     }
-    top + 1 + table.rows.len() as u16
 }
 
-/// Returns the lines of as many whole sentences as fit.
+/// Returns a line for each sentence or, if they are too many, a paragraph of as many as fit.
 fn caption_lines(sentences: &[Span], area: Rect) -> Vec<Span> {
+    let wrapped = |sentence: &Span| guide::wrapped(sentence, (area.width - guide::MARGIN).into());
+    let fits = |lines: &[Span]| lines.len() <= area.height.into();
     let mut lines = Vec::new();
-    for sentence in sentences {
-        let more = guide::wrapped(sentence, (area.width - guide::MARGIN).into());
-        if lines.is_empty() || lines.len() + more.len() <= area.height.into() {
-            lines.extend(more);
+    for count in (1..=sentences.len()).rev() {
+        lines = sentences[..count].iter().flat_map(wrapped).collect();
+        if !fits(&lines) {
+            let texts = Vec::from_iter(sentences[..count].iter().map(|it| it.text.as_str()));
+            lines = wrapped(&Span::new(texts.join(" ").replace("。 ", "。"), Ink::Text));
+        }
+        if fits(&lines) {
+            break;
         }
     }
     lines.truncate(area.height.into());

@@ -198,12 +198,7 @@ fn draw_headings(
     left: u16,
     y: u16,
 ) {
-    for tick in &figure.ticks {
-        canvas.text(left + tick.x, y, &tick.label.text, tick.label.ink);
-        if tick.is_time {
-            canvas.text(left + tick.x, y, EDGE, tick.label.ink);
-        }
-    }
+    draw_ticks(figure, canvas, left, y);
     for phase in &figure.phases {
         let x = left + phase.from;
         for y in y..=y + rows.durations + rows.rules {
@@ -290,6 +285,15 @@ fn label_message(
         if start >= room.start && area.right() <= room.end && canvas.is_blank(area) {
             canvas.text(start + 1, area.y, &message.label.text, message.label.ink);
             return;
+        }
+    }
+}
+
+pub(super) fn draw_ticks(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, left: u16, y: u16) {
+    for tick in &figure.ticks {
+        canvas.text(left + tick.x, y, &tick.label.text, tick.label.ink);
+        if tick.is_time {
+            canvas.text(left + tick.x, y, EDGE, tick.label.ink);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Branching: actions in the past, comparing branches, and saving them as scenarios.
 
 mod actions;
+mod comparison;
 mod files;
 mod lessons;
 
