@@ -8,9 +8,7 @@ use crate::analysis::explain::RunningPromotions;
 use crate::learn::player::adviser::{Consultation, needs_time};
 use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::stage::{self, Scene, look_ahead, rewind_to_command};
-use crate::learn::player::{
-    accounts::Accounts, failovers, narration, outline::Outline, totals::Totals,
-};
+use crate::learn::player::{accounts::Accounts, failovers, outline::Outline, totals::Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Error, Id, Lang, SimTime};
 use engine::check::recovery::{Ending, RunLength, time_limit};
@@ -333,11 +331,6 @@ impl Branch {
     /// Like [`Branch::moment`], for the coach.
     pub fn watched_run(&self) -> WatchedRun<'_> {
         WatchedRun { timeline: self.current_timeline(), accounts: &self.accounts }
-    }
-
-    /// Returns the scenario's line for that moment.
-    pub fn narration(&self) -> Option<&str> {
-        narration::current(self.current_timeline(), &self.accounts).map(|(_, text)| text)
     }
 
     /// Applies actions at time `t` and discards everything simulated after that time.

@@ -33,7 +33,7 @@ pub(crate) mod ink;
 pub(crate) mod landmarks;
 mod last_action;
 mod moments;
-pub(crate) mod narration;
+mod narration;
 pub(crate) mod outline;
 pub(crate) mod path;
 pub(crate) mod pending;

@@ -67,28 +67,6 @@ impl<'a> RunMoment<'a> {
     }
 }
 
-/// Returns the latest line and its time, unless the deployment has changed since.
-pub(crate) fn current<'a>(
-    timeline: &'a engine::world::time_travel::Timeline,
-    accounts: &super::accounts::Accounts,
-) -> Option<(SimTime, &'a str)> {
-    let record = timeline.record();
-    let past = &record[..record.partition_point(|event| event.at <= timeline.now())];
-    let (at, text) = past.iter().rev().find_map(|event| match &event.fact {
-        Fact::Say { text } => Some((event.at, &**text)),
-        _ => None,
-    })?;
-    if timeline.now() < at + MIN_STAY {
-        return Some((at, text));
-    }
-    let mut later = past.iter().rev().take_while(|event| event.at > at);
-    if later.any(|event| is_change(&event.fact)) {
-        return None;
-    }
-    let (_, account) = accounts.service(timeline);
-    (last_change(&account) <= Some(at)).then_some((at, text))
-}
-
 fn is_change(fact: &Fact) -> bool {
     match fact {
         Fact::Pfail { .. } | Fact::Reconfigured { .. } => true,

@@ -15,6 +15,7 @@ mod outputs;
 mod pace;
 mod phases;
 mod prompt;
+mod replay;
 mod sandbox;
 mod screen;
 mod session;

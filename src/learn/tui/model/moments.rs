@@ -1,12 +1,29 @@
 //! Goes to the moments that matter in a run.
 
-use super::Model;
-use crate::learn::player::{outline::Outline, run_bar::RunBar, stage::RunMoment};
+use super::{Model, time::SeekGoal};
+use crate::learn::player::{
+    outline::Outline,
+    run_bar::RunBar,
+    stage::{RunMoment, look_ahead},
+};
 
 impl Model {
     pub(super) fn go_to_next_moment(&mut self) {
-        let next = self.run_moment().next_moment(&self.outline, self.end());
-        self.seek(next.unwrap_or(self.end()));
+        self.seek(self.now());
+        self.playback.goal = SeekGoal::NextMoment;
+    }
+
+    pub(super) fn find_next_moment(&mut self, events: u64) {
+        let end = self.end();
+        match self.run_moment().next_moment(&self.outline, end) {
+            Some(moment) => self.playback.goal = SeekGoal::At(moment),
+            None => look_ahead(self.branch_mut().current_timeline_mut(), end, events),
+        }
+    }
+
+    /// Whether a scenario has been played to its end, and has nothing more to ask.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.now() >= self.end() && self.outline.next_pause(self.timeline(), self.now()).is_none()
     }
 
     pub(super) fn go_to_previous_moment(&mut self) {

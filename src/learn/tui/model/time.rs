@@ -18,6 +18,8 @@ pub(super) enum SeekGoal {
     #[default]
     Formed,
     At(SimTime),
+    /// The next moment that matters, which may not have been simulated yet.
+    NextMoment,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +47,7 @@ impl Model {
     pub(super) fn is_seeking(&self) -> bool {
         !self.playing
             && self.playback.awaited.is_none()
-            && matches!(self.playback.goal, SeekGoal::At(_))
+            && matches!(self.playback.goal, SeekGoal::At(_) | SeekGoal::NextMoment)
     }
 
     pub(super) fn tick(&mut self, passed: Dur) {
@@ -83,7 +85,7 @@ impl Model {
     }
 
     /// Returns the time at which playback of a scenario must stop: just before the next narration
-    /// if the current one is still unread, otherwise at the end.
+    /// if the current one is still unread, otherwise at the next question or at the end.
     fn scenario_stop(&self) -> Option<SimTime> {
         if !self.is_scripted() {
             return None;
@@ -93,7 +95,13 @@ impl Model {
         {
             return Some(SimTime(at.0 - 1));
         }
-        (self.end() > self.now()).then_some(self.end())
+        self.next_pause(self.now())
+    }
+
+    /// Returns the first question, answer or end after a time.
+    fn next_pause(&self, after: SimTime) -> Option<SimTime> {
+        let end = Some(self.end()).filter(|end| *end > after);
+        self.outline.next_pause(self.timeline(), after).into_iter().chain(end).min()
     }
 
     /// Returns whether this run has no scripted steps, so that nothing happens unless the user
@@ -105,17 +113,6 @@ impl Model {
     /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
     fn is_scripted(&self) -> bool {
         self.lesson.is_none() && !self.is_sandbox() && !self.is_comparing()
-    }
-
-    /// Pauses a scenario that has played to its end, and suggests what to do next.
-    fn pause_at_end(&mut self) {
-        if self.playing && self.is_scripted() && self.now() == self.end() {
-            self.playing = false;
-            self.notify(localized(
-                "The end. Press Home to watch it again, or go back and change something.",
-                "结束了。按 Home 重看一遍，也可以倒回去做点改变。",
-            ));
-        }
     }
 
     /// Hides the note after a few seconds of playback in a lesson, where it covers part of the
@@ -150,6 +147,7 @@ impl Model {
             }
             SeekGoal::Nothing => return,
             SeekGoal::Formed => self.form(events),
+            SeekGoal::NextMoment => self.find_next_moment(events),
             SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             SeekGoal::At(t) => self.run_towards(t, events),
         }
@@ -170,8 +168,8 @@ impl Model {
         {
             self.playback.goal = SeekGoal::Nothing;
         }
-        if self.playback.goal == SeekGoal::Nothing {
-            self.pause_at_end();
+        if self.is_scripted() && self.next_pause(before) == Some(self.now()) {
+            self.playing = false;
         }
     }
 

@@ -86,7 +86,11 @@ fn keys(m: &Model) -> Vec<FooterKey> {
             if m.time_of_row().is_some() {
                 keys.push(key("enter", localized("go there", "跳到那里")));
             } else if !m.is_sandbox() {
-                keys.push(key("enter", localized("next", "下一步")));
+                keys.push(if m.has_ended() {
+                    key("home", localized("again", "重看"))
+                } else {
+                    key("enter", localized("next", "下一步"))
+                });
             }
             keys.push(key("/", localized("find", "查找")));
         }
