@@ -28,7 +28,7 @@ const ROWS_BESIDE_ADVICE: u16 = 7;
 const BRIEF_FAILOVER_ROWS: u16 = 3;
 /// The rows that a list keeps beside a reply, and those for which it covers the clients' cards.
 const LEAST_LIST_ROWS: u16 = 4;
-const USUAL_LIST_ROWS: u16 = 11;
+const USUAL_LIST_ROWS: u16 = 8;
 /// A failover needs a lane each for the master, the voters, the replicas and the clients.
 pub(super) const LEAST_LANES: u16 = 4;
 
@@ -109,7 +109,9 @@ impl StageLayout {
         let for_notes = note_rows.min(beside_figure).min(below.height);
         let for_figure = if is_covered { 0 } else { below.height - for_notes };
         let air = u16::from(for_figure > plain_rows);
-        let figure_rows = figure_rows(m, scene, stage, Rect { height: for_figure - air, ..below });
+        let air_below = u16::from(for_figure > plain_rows + 1 && !m.muted);
+        let room = Rect { height: for_figure - air - air_below, ..below };
+        let figure_rows = figure_rows(m, scene, stage, room);
         let figure = Rect { y: below.y + air, height: figure_rows, ..below };
         let air = u16::from(figure_rows > 0 && figure.bottom() + for_notes < guide.y);
         let rest = rows(if is_covered { top } else { figure.bottom() + air }, guide.y);
@@ -139,7 +141,8 @@ fn stage_width(m: &Model, screen: Rect) -> u16 {
 /// Returns the room that the timeline has on this screen at best.
 pub(super) fn usual_figure_room(m: &Model, screen: Rect) -> FigureRoom {
     let (_, height) = m.size;
-    let lanes = usize::from(height.saturating_sub(cast_end(m)) / 2 + 1);
+    let rows = height.saturating_sub(cast_end(m)) / 2 + 1;
+    let lanes = usize::from(rows.saturating_sub(run_bar_rows(m)).max(LEAST_LANES));
     FigureRoom { columns: stage_width(m, screen), lanes: lanes.min(FigureRoom::default().lanes) }
 }
 
@@ -161,8 +164,7 @@ fn plain_figure_rows(stage: &StageFrame, width: u16) -> u16 {
 /// unless its main parts fit.
 fn figure_rows(m: &Model, scene: &Scene<'_>, stage: &mut StageFrame, room: Rect) -> u16 {
     if let Some(list) = &stage.list {
-        // A free row separates it from the caption.
-        return list::rows(list).min(room.height - u16::from(room.height > USUAL_LIST_ROWS));
+        return list::rows(list).min(room.height);
     }
     if let Some(lens) = &stage.lens {
         return if room.height >= lens::LEAST_ROWS { lens::rows(lens).min(room.height) } else { 0 };
