@@ -7,7 +7,7 @@ use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
 
 /// What happens within this time is one moment, such as a request for votes and its result.
-const INSTANT: Dur = Dur::ms(100);
+const INSTANT: Dur = Dur::ms(250);
 
 impl RunMoment<'_> {
     /// Returns the first moment after the present or, if there is none, the `end` of the run.

@@ -12,6 +12,8 @@ use engine::world::plan::Action;
 const FIRST_SANDBOX_LENGTH: Dur = Dur::secs(30);
 /// Marks that are closer than this fraction of the bar share one.
 const MAX_MARKS: i64 = 200;
+/// Of more actions at one time, a label names the first and counts the others.
+const MAX_NAMED: usize = 3;
 
 /// All times are microseconds since the deployment was formed.
 #[derive(Clone, Debug, Serialize)]
@@ -171,17 +173,22 @@ impl RunBar {
 
 /// Names the actions of one moment, in several lengths.
 fn step_label(actions: &[&Action], lang: Lang) -> Phrase {
-    let first = steps::short_in(actions[0], lang);
-    let mut forms = match actions {
-        [_] => vec![first.clone()],
-        [_, second] => vec![format!("{first}, {}", steps::short_in(second, lang))],
-        _ => Vec::new(),
-    };
-    if actions.len() > 1 {
-        forms.push(format!("{first} +{}", actions.len() - 1));
-    } else if let Some([command, ..]) = actions[0].request() {
-        forms.push(command.to_uppercase());
+    let first = actions[0];
+    let mut forms = Vec::new();
+    let is_alike =
+        |action: &&Action| first.node().is_some_and(|it| action.at_node(it.into()) == *first);
+    if actions.len() <= MAX_NAMED && actions.iter().all(is_alike) {
+        let nodes = Vec::from_iter(actions.iter().filter_map(|action| action.node()));
+        forms.push(steps::short_in(&first.at_node(nodes.join(" ")), lang));
+    } else if actions.len() <= MAX_NAMED {
+        let all = Vec::from_iter(actions.iter().map(|action| steps::short_in(action, lang)));
+        forms.push(all.join(", "));
     }
+    let name = match first.request() {
+        Some([command, ..]) => command.to_uppercase(),
+        _ => steps::short_in(first, lang),
+    };
+    forms.push(if actions.len() > 1 { format!("{name} +{}", actions.len() - 1) } else { name });
     Phrase::of(forms, Ink::Text)
 }
 

@@ -15,7 +15,7 @@ const QUESTION: &str = "Would min-replicas-to-write = 1 have kept the queued wri
 const ANSWER: &str = "No. When n1 wakes up";
 
 fn replay(name: &str, seed: u64, settings: &[&str]) -> Model {
-    let source = slotscope::scenario::source(name.as_ref()).expect("a scenario");
+    let source = slotscope::scenario::load(name.as_ref()).expect("a scenario").source;
     let settings = Vec::from_iter(settings.iter().map(|it| it.parse().expect("a setting")));
     let scenario = vary(&source, &settings, Directives::Known).expect("valid settings");
     let mut model = Model::of(&scenario, seed, Theme::new(Depth::True), (100, 30));

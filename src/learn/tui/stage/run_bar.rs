@@ -1,5 +1,7 @@
 //! Draws the run bar: a row of marks, and below it the line of the whole run with its playhead.
 
+use std::ops::Range;
+
 use ratatui::layout::{Position, Rect};
 
 use super::{StageCanvas, columns, fitting};
@@ -62,34 +64,31 @@ pub(super) fn draw(bar: &RunBar, track: &Track, canvas: &mut StageCanvas<'_>, ar
     }
 }
 
-/// A label may hide the signs of less important marks, but no other label.
+/// A label follows its sign, and may hide the signs of less important marks. Where another mark is
+/// in the way, the label stands before its sign instead, if that room is free.
 fn draw_marks(bar: &RunBar, track: &Track, canvas: &mut StageCanvas<'_>, row: Rect) {
-    let mut taken: Vec<Rect> = Vec::new();
+    let mut taken: Vec<Range<u16>> = Vec::new();
+    let mut unlabelled = Vec::new();
     for mark in &bar.marks {
         let x = track.column(mark.at);
-        if taken.iter().any(|area| area.contains(Position { x, ..row.as_position() })) {
+        if taken.iter().any(|columns| columns.contains(&x)) {
             continue;
         }
-        let neighbours = taken.iter().map(|area| area.x).filter(|&start| start > x);
-        let limit = neighbours.min().map_or(row.right(), |start| start - LABEL_GAP);
-        let label = fitting(&mark.label, limit.saturating_sub(x + 1));
-        let (start, text) = match label {
-            Some(label) => (x, format!("▾{label}")),
-            None => label_to_the_left(&mark.label.forms, x, &taken, row),
-        };
-        let end = canvas.text(start, row.y, &text, mark.label.ink);
-        let gap = if end - start > 1 { LABEL_GAP } else { 0 };
-        taken.push(Rect { x: start, width: end - start + gap, ..row });
+        let next = taken.iter().map(|columns| columns.start).filter(|&start| start > x).min();
+        let limit = next.map_or(row.right(), |start| start - LABEL_GAP);
+        let mut end = canvas.text(x, row.y, "▾", mark.label.ink);
+        match fitting(&mark.label, limit.saturating_sub(end)) {
+            Some(label) => end = canvas.text(end, row.y, label, mark.label.ink) + LABEL_GAP,
+            None => unlabelled.push((x, &mark.label)),
+        }
+        taken.push(x..end);
     }
-}
-
-/// Returns where a mark begins that has its label in front of its sign, and its text. Only marks at
-/// the end of the bar do that, because elsewhere the label would seem to belong to another sign.
-fn label_to_the_left(forms: &[String], x: u16, taken: &[Rect], row: Rect) -> (u16, String) {
-    let free_from = taken.iter().map(|area| area.right()).max().unwrap_or(row.x);
-    match forms.iter().find(|form| free_from + columns(form) < x) {
-        Some(form) => (x - columns(form), format!("{form}▾")),
-        None => (x, "▾".into()),
+    for (x, label) in unlabelled {
+        let previous = taken.iter().map(|columns| columns.end).filter(|&end| end <= x).max();
+        let room = x.saturating_sub(previous.map_or(row.x, |end| end + LABEL_GAP));
+        if let Some(text) = fitting(label, room) {
+            canvas.text(x - columns(text), row.y, text, label.ink);
+        }
     }
 }
 

@@ -72,6 +72,11 @@ fn keys(m: &Model) -> Vec<FooterKey> {
         return Vec::new();
     }
     let key = |key: &str, name: Localized| FooterKey::new(key, m.say(name));
+    let onwards = if m.has_ended() {
+        key("home", localized("again", "重看"))
+    } else {
+        key("enter", localized("next", "下一步"))
+    };
     let mut keys = Vec::new();
     if m.esc_returns_to_comparison() {
         keys.push(key("esc", localized("both runs", "对比")).essential());
@@ -86,18 +91,14 @@ fn keys(m: &Model) -> Vec<FooterKey> {
             if m.time_of_row().is_some() {
                 keys.push(key("enter", localized("go there", "跳到那里")));
             } else if !m.is_sandbox() {
-                keys.push(if m.has_ended() {
-                    key("home", localized("again", "重看"))
-                } else {
-                    key("enter", localized("next", "下一步"))
-                });
+                keys.push(onwards);
             }
             keys.push(key("/", localized("find", "查找")));
         }
     } else if m.is_sandbox() {
         keys.extend(sandbox_keys(m));
     } else {
-        keys.push(key("enter", localized("next", "下一步")));
+        keys.push(onwards);
         keys.push(key("←→", localized("seek", "前后")));
     }
     if m.coach.offers_review() && !m.has_rows() {
