@@ -138,7 +138,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await buttonNamed(page, "Lesson 18 explains this").waitFor();
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
   const phases = await page.locator(".phase .name").allTextContents();
-  assert.match(phases.join(), /^silence,agreement,(election )?delay,votes/);
+  assert.match(phases.join(), /^(1 )?silence,(2 )?agreement,(3 )?(election )?delay,(4 )?votes,after/);
   const lanes = await page.locator(".lane").allTextContents();
   assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*FAIL[^]*^n5.*master[^]*^app.*fail/m);
 
@@ -458,6 +458,20 @@ step("a large cluster is a table, with a column for the zone that is cut off", a
   assert.match(await text(page, "#table th.cut-off"), /^zone a/);
   assert.match(await page.locator("#table td.cut-off").first().innerText(), /n1/);
   assert.equal(await page.locator("#scene").isVisible(), false);
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
+  await page.close();
+});
+
+step("the healthy shards of a large cluster share a stack of cards", async () => {
+  const scenario = `${scratch}/many.toml`;
+  writeFileSync(
+    scenario,
+    'title = "many"\nend = "3s"\n[cluster]\nmasters = 12\nreplicas-per-master = 1\n' +
+      '[[step]]\nat = "1s"\ndo.kill = "n2"\n',
+  );
+  const page = await visit(`${await pageOf(scenario)}#t=2`, { viewport: PHONE });
+  assert.match(await labelOf(page, "n2"), /down/);
+  assert.match(await page.locator(".actor.stack").first().getAttribute("aria-label"), /masters/);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
   await page.close();
 });

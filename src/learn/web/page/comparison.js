@@ -2,7 +2,7 @@
 // Two runs on one clock and one scale, in the place of the stage.
 
 /** The height that a compared run needs besides its lanes, and the height of the table, in pixels. */
-const AROUND_LANES = 76;
+const AROUND_LANES = 92;
 const RESULTS_HEIGHT = 110;
 
 /**
@@ -55,7 +55,8 @@ function followComparison({ review, sweep, secondActions }) {
 
 /** @param {ComparedRun} run @param {number} width */
 function runTitle({ name, headline }, width) {
-  const text = shortened(name, width * 0.55, TITLE_SIZE + 1, 650);
+  const least = textWidth(headline.forms.at(-1) ?? "", TITLE_SIZE + 1);
+  const text = shortened(name, width - least - 30, TITLE_SIZE + 1, 650);
   const room = width - textWidth(text, TITLE_SIZE + 1, 650) - 30;
   const news = inked({ text: shortened(headline, room, TITLE_SIZE + 1), ink: headline.ink });
   return [el("b", {}, text), el("hr"), news];

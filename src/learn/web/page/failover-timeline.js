@@ -41,10 +41,10 @@ class TimePlot {
     this.top = headHeight(figure);
     this.lanes = room >= leastPlotHeight(figure) ? figure.lanes : [];
     const pitch = Math.floor((room - this.top) / Math.max(1, this.lanes.length));
-    const most = figure.phases.length ? LANE_PITCH.most : LANE_PITCH.labels;
+    const most = figure.phases.length || view.comparison ? LANE_PITCH.most : LANE_PITCH.labels;
     this.pitch = clamp(pitch, LANE_PITCH.least, most);
     const hasMessages = figure.phases.length > 0 && this.pitch >= LANE_PITCH.messages;
-    this.gap = hasMessages ? Math.min(this.pitch - 16, 11) : Math.ceil(this.pitch / 8);
+    this.gap = hasMessages ? Math.min(this.pitch - 16, 11) : Math.ceil(this.pitch / 9);
     this.messages = hasMessages && this.lanes.length ? figure.messages : [];
     this.height = this.top + this.lanes.length * this.pitch;
   }
@@ -272,7 +272,11 @@ function figureRoom(width, height, pitch) {
 function drawPlot(room) {
   const box = $("plot");
   const shown = view.frame.stage.timeline;
-  if (!shown) return;
+  if (!shown) {
+    // The width also decides whether shards are stacked.
+    const { columns, lanes } = figureRoom($("above").clientWidth, room, LANE_PITCH.least);
+    return setFigureRoom({ columns, lanes: view.room?.lanes ?? lanes });
+  }
   const width = box.clientWidth;
   setFigureRoom(figureRoom(width, room - headHeight(shown), LANE_PITCH.least));
   const figure = view.frame.stage.timeline ?? shown;

@@ -236,11 +236,12 @@ function drawCard(actor, box) {
   if (!render(card, [actor, box], () => cardContent(actor, width, height))) return card;
   card.className = classOf(`actor ${SIGNS[actor.sign]}`, actor);
   card.classList.toggle("narrow", width < NARROW);
+  card.classList.toggle("stack", actor.count > 1);
   card.classList.toggle("solid", actor.isSolid);
   card.classList.toggle("one-line", height === CLIENT_HEIGHT.oneLine);
   const place = `left: ${box.left}px; top: ${box.top}px; width: ${width}px; height: ${height}px`;
   card.style.cssText = `${place}; --hue: ${mild(actor.ink)}`;
-  const phrases = [...actor.lines, actor.foot, actor.mark].map((phrase) => phrase?.forms[0]);
+  const phrases = [...actor.lines, actor.foot, actor.mark, actor.side].map((phrase) => phrase?.forms[0]);
   const facts = [actor.role, whereabouts(actor), ...phrases];
   card.title = card.ariaLabel = `${actor.name}: ${facts.filter(Boolean).join(", ")}`;
   return card;

@@ -6,9 +6,10 @@ const NAME_WIDTH = 32;
 const LINES_OF_NAMES = 6;
 
 /** Returns the name of a host, as a button if it can be selected. @param {Actor} actor */
-function nameOf({ host, name, role, lines, lit }) {
+function nameOf({ host, count, name, role, lines, lit }) {
   const isButton = canSelect(host);
-  const element = isButton ? button(name, () => toggleSelection(host)) : el("b", {}, name);
+  const text = count > 1 ? `${name} ${role}` : name;
+  const element = isButton ? button(text, () => toggleSelection(host)) : el("b", {}, text);
   element.className = classOf("host", { lit });
   element.dataset.host = String(host);
   element.title = [name, role, ...lines.slice(0, 1).map((line) => line.forms[0])].join(" ");

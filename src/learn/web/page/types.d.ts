@@ -250,6 +250,8 @@ interface Wall { sides: number[][]; label: Phrase; lit: boolean }
 
 interface Actor {
   host: number;
+  /** For a stack of alike nodes, `host` is the first, and `name` this number. */
+  count: number;
   name: string;
   sign: string;
   role: string;
@@ -261,6 +263,7 @@ interface Actor {
   timer: number | null;
   foot: Phrase | null;
   mark: Phrase | null;
+  side: Phrase | null;
   lit: boolean;
 }
 
