@@ -131,6 +131,10 @@ const fn hue(on_dark: ThemeTone, on_light: ThemeTone) -> Hue {
     Hue { on_dark, on_light }
 }
 
+const fn ground(on_dark: (u32, u8), on_light: (u32, u8)) -> Hue {
+    hue(tone(on_dark.0, on_dark.1, Color::Reset), tone(on_light.0, on_light.1, Color::Reset))
+}
+
 // The yellows among the 16 colours cannot be read on white.
 const ORANGE: Hue = hue(tone(0xE69F00, 214, Color::Yellow), tone(0x8F5C00, 94, Color::Magenta));
 const SKY: Hue = hue(tone(0x56B4E9, 74, Color::LightCyan), tone(0x0A6CA6, 25, Color::Blue));
@@ -157,11 +161,15 @@ const BARS: [Hue; 2] = [
     hue(tone(0x3A3F48, 237, Color::Reset), tone(0xDADEE4, 253, Color::Reset)),
     hue(tone(0x525860, 240, Color::Reset), tone(0xBFC5CE, 250, Color::Reset)),
 ];
-/// The grounds of bands: for a step of a failover, for doubt and for harm.
-const ACTIVE_BAND: Hue = hue(tone(0x343941, 237, Color::Reset), tone(0xDADEE4, 253, Color::Reset));
-const DOUBT_BAND: Hue = hue(tone(0x3E3318, 236, Color::Reset), tone(0xFCEFC7, 230, Color::Reset));
-const HARM_BAND: Hue = hue(tone(0x472922, 52, Color::Reset), tone(0xFDE3DA, 224, Color::Reset));
-const GROUNDS: [Hue; 6] = [PANEL, BARS[0], BARS[1], ACTIVE_BAND, DOUBT_BAND, HARM_BAND];
+/// The grounds of bands, in two shades that keep neighbouring lanes apart.
+const CALM_BAND: [Hue; 2] = [PANEL, ground((0x1D2127, 234), (0xF7F8FA, 231))];
+const ACTIVE_BAND: [Hue; 2] =
+    [ground((0x383D46, 237), (0xDADEE4, 253)), ground((0x2C3139, 236), (0xE6E9ED, 254))];
+const DOUBT_BAND: [Hue; 2] =
+    [ground((0x423618, 238), (0xFCEFC7, 230)), ground((0x332B17, 238), (0xFEF7E0, 230))];
+const HARM_BAND: [Hue; 2] =
+    [ground((0x4A2A22, 52), (0xFDE3DA, 224)), ground((0x39231F, 52), (0xFEEFE9, 224))];
+const GROUNDS: [[Hue; 2]; 5] = [BARS, CALM_BAND, ACTIVE_BAND, DOUBT_BAND, HARM_BAND];
 const INKS: [Hue; 10] =
     [ORANGE, SKY, GREEN, YELLOW, VIOLET, VERMILLION, PURPLE, STRONG, MEDIUM, WEAK];
 
@@ -188,7 +196,7 @@ impl Background {
         for cell in &mut buffer.content {
             if self == Background::Light {
                 cell.fg = on_light(cell.fg, &INKS, depth);
-                cell.bg = on_light(cell.bg, &GROUNDS, depth);
+                cell.bg = on_light(cell.bg, GROUNDS.as_flattened(), depth);
             } else {
                 if cell.bg == Color::Reset {
                     cell.bg = PAINTED_GROUND.at(depth);
@@ -276,14 +284,15 @@ impl Theme {
     }
 
     /// Returns the style of a band in a lane. Its ground may be the terminal's own.
-    pub(super) fn band(self, tone: Tone) -> Style {
-        let ground = match tone {
+    pub(super) fn band(self, tone: Tone, lane: usize) -> Style {
+        let shades = match tone {
             Tone::Owner(ink) => return self.solid(ink).bold(),
-            Tone::Calm => PANEL,
+            Tone::Calm => CALM_BAND,
             Tone::Doubt if self.shows_hues() => DOUBT_BAND,
             Tone::Harm if self.shows_hues() => HARM_BAND,
             _ => ACTIVE_BAND,
         };
+        let ground = shades[lane % shades.len()];
         let style = self.style(tone.ink()).not_underlined();
         match self.panel() {
             Color::Reset => style,
@@ -381,8 +390,8 @@ mod tests {
             let on_panel = theme.style(ink).bg(theme.panel());
             let tones = [Tone::Calm, Tone::Active, Tone::Doubt, Tone::Harm];
             let band = tones.into_iter().find(|tone| tone.ink() == ink);
-            let in_band = band.map_or(on_panel, |tone| theme.band(tone));
-            let styles = [theme.style(ink), on_panel, in_band];
+            let in_band = |lane: usize| band.map_or(on_panel, |tone| theme.band(tone, lane));
+            let styles = [theme.style(ink), on_panel, in_band(0), in_band(1)];
             let mut buffer = Buffer::with_lines(styles.map(|style| Line::styled("x", style)));
             background.adapt(theme, &mut buffer);
             for cell in &buffer.content {

@@ -103,8 +103,8 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
                 let has_row =
                     |start: &str| rows.iter().any(|row| row.trim_start().starts_with(start));
                 let [map, failover, writes, slot] = match lang {
-                    Lang::En => ["Hash slots", "Failover", "Writes", "Slot"],
-                    Lang::Zh => ["哈", "故", "写", "槽"],
+                    Lang::En => ["Hash slots", "Failover", "Timeline", "Slot"],
+                    Lang::Zh => ["哈", "故", "时", "槽"],
                 };
                 assert_eq!(has_row(map), is_cluster, "{at}");
                 assert!([failover, writes, slot].into_iter().any(has_row), "{at}");
@@ -121,7 +121,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
 fn elections_in_other_shards_are_not_part_of_a_failover() {
     let mut model = built_in("@/incidents/several-masters-die.toml");
     go(&mut model, 14_000);
-    assert_shows(&model, "Failover n3 has been silent");
+    assert_shows(&model, "Failover at 5 s: n3 is not yet replaced");
     assert_shows(&model, "n10 asks the masters for their votes to replace n3");
     assert_shows(&model, "votes for n10");
 }
@@ -147,27 +147,30 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
 }
 
 #[test]
-fn the_bar_has_true_proportions_and_each_mark_stands_in_its_phase() {
+fn the_bar_has_true_proportions_and_each_band_stands_in_its_phase() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 3_000);
     line(&mut model, "kill n1");
     go(&mut model, 14_000);
-    for size in [SMALL, LARGE, (180, 55)] {
+    for size in [(80, 36), LARGE, (180, 55)] {
         resize(&mut model, size);
         let rows = rows(&draw(&model));
         let column_in = |row: &str, text: &str| {
             let row = &rows[place(&model, row).row];
             row.split_once(text).unwrap_or_else(|| panic!("{text}: {row}")).0.chars().count()
         };
-        let headings = ["1 silence", "2 agreement", "3 ", "4 votes"];
-        let [left, agreement, delay, votes] = headings.map(|it| column_in("stretched", it));
+        let headings = rows[place(&model, "afterwards").row].chars().enumerate();
+        let edges = Vec::from_iter(headings.filter(|(_, sign)| *sign == '▏').map(|(x, _)| x));
+        let [left, agreement, delay, votes, afterwards] = edges[..] else { panic!("{edges:?}") };
         // n1 dies at 3 s, is suspected at 8.68 s, and is replaced at 11.81 s.
         let suspected = left + (usize::from(size.0) - 1 - left) * 5_680 / 8_810;
-        assert!(column_in("to scale", " 2 ").abs_diff(suspected) <= 1, "{}", screen(&model));
-        assert_eq!(column_in("✗ killed", "✗"), left);
-        assert_eq!(column_in("n4 replica ", "? suspects"), agreement);
-        assert!((delay..votes).contains(&column_in("n4 replica ", "○ waits")));
-        assert_eq!(column_in("n4 replica ", "◆ asks"), votes);
+        let label = if size.0 > 80 { " 2 " } else { " agreement" };
+        assert!(column_in("to scale", label).abs_diff(suspected) <= 1, "{}", screen(&model));
+        assert_eq!(column_in("▏killed", "▏"), left);
+        assert!((agreement..delay).contains(&column_in("▏suspects", "▏suspects")));
+        assert!((delay..votes).contains(&column_in("▏copy of n1", "▏waits")));
+        assert_eq!(column_in("▏copy of n1", "▏asks"), votes);
+        assert_eq!(column_in("▏copy of n1", " master"), afterwards);
     }
 }
 
@@ -180,7 +183,7 @@ fn one_key_leads_through_the_failovers_until_another_begins() {
         line(&mut model, action);
     }
     go(&mut model, 22_000);
-    assert_eq!(place(&model, "n2 has been silent").row, place(&model, "^O 2 of 2").row);
+    assert_eq!(place(&model, "n2 is not yet replaced").row, place(&model, "^O 2 of 2").row);
     update(&mut model, Msg::Term(Event::Key(other_failover)));
     assert_eq!(place(&model, "n4 replaced n1").row, place(&model, "^O 1 of 2").row);
     go(&mut model, 40_000);
@@ -196,8 +199,10 @@ fn a_failover_that_has_stalled_is_in_none_of_the_usual_phases() {
     go(&mut model, 1_000);
     line(&mut model, "kill n1 n4");
     go(&mut model, 20_000);
-    assert_shows(&model, "3 still down");
-    assert_shows(&model, "Blocked: ");
+    assert_shows(&model, "▏still down");
+    // The caption has the reason, so the figure does not repeat it.
+    assert_shows(&model, "the replica n4 is not running");
+    assert!(!screen(&model).contains("Blocked: "), "{}", screen(&model));
 
     let mut model = built_in("@/sentinel/sandbox.toml");
     go(&mut model, 1_000);
@@ -208,7 +213,7 @@ fn a_failover_that_has_stalled_is_in_none_of_the_usual_phases() {
     line(&mut model, "kill n1");
     resize(&mut model, (160, 45));
     go(&mut model, 30_000);
-    assert_shows(&model, "× no fit replica");
+    assert_shows(&model, "▏no fit replica");
     assert_shows(&model, "5 still down");
 }
 
@@ -437,7 +442,7 @@ fn sentinels_show_their_votes_and_what_is_missing() {
     line(&mut model, "kill n1");
     go(&mut model, 9_000);
     for text in
-        ["quorum 1", "! quorum: ODOWN", "voted for itself", "s3 has 1 vote in epoch 1, and needs 2"]
+        ["quorum 1", "▏ODOWN: asks", "voted for itself", "s3 has 1 vote in epoch 1, and needs 2"]
     {
         assert_shows(&model, text);
     }
@@ -623,7 +628,7 @@ fn any_size_keeps_the_map_and_the_timeline() {
             for height in [18, 19, 24, 27, 60] {
                 resize(&mut model, (width, height));
                 assert_shows(&model, "Hash slots");
-                assert_shows(&model, if ms > 0 { "1 silence" } else { "Writes" });
+                assert_shows(&model, if ms > 0 { "silence" } else { "Timeline" });
             }
         }
     }

@@ -64,9 +64,7 @@ pub(crate) use shards::{SHARD_COLOURS, successor};
 pub(crate) use situation::Situation;
 pub(crate) use subject::MAX_FIGURES;
 pub(crate) use table::{NodeGroup, StageTable};
-pub(crate) use timeline::{
-    DURATION_WIDTH, FigureRoom, Lane, LaneMessage, PhaseColumn, TimeFigure, Tone,
-};
+pub(crate) use timeline::{DURATION_WIDTH, FigureRoom, LaneMessage, PhaseColumn, TimeFigure, Tone};
 
 use std::{cell::OnceCell, collections::BTreeMap, sync::Arc};
 

@@ -6,9 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Color;
 
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::stage::{
-    DURATION_WIDTH, Lane, LaneMessage, PhaseColumn, TimeFigure, Tone,
-};
+use crate::learn::player::stage::{DURATION_WIDTH, LaneMessage, PhaseColumn, TimeFigure, Tone};
 use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
 use engine::base::{Lang, tr};
 
@@ -54,16 +52,16 @@ impl TimeRows {
             rows.lanes = grant(lanes);
         }
         rows.durations = grant(is_crowded.into());
-        if figure.lit {
+        rows.is_bar_needed = figure.lit || figure.phases.iter().any(|phase| phase.lit);
+        if rows.is_bar_needed {
             rows.bar = grant(has_phases);
         }
         if !are_lanes_lit {
             rows.lanes = grant(lanes);
         }
-        if !figure.lit {
+        if !rows.is_bar_needed {
             rows.bar = grant(has_phases);
         }
-        rows.is_bar_needed = figure.lit;
         if rows.lanes > 0 {
             rows.gaps = grant(has_phases * lanes);
             rows.rules = grant(has_phases);
@@ -126,8 +124,8 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
     let step = 1 + rows.gaps.min(1);
     let lane_y = |lane: usize| body.y + step * (lane as u16 + 1) - 1;
     draw_now(figure, canvas, body);
-    for (index, lane) in figure.lanes.iter().enumerate().take(rows.lanes.into()) {
-        draw_lane(figure, lane, canvas, Rect { y: lane_y(index), ..area });
+    for index in 0..usize::from(rows.lanes) {
+        draw_lane(figure, index, canvas, Rect { y: lane_y(index), ..area });
     }
     if rows.gaps > 0 {
         let placed = |it: &LaneMessage| (left + it.x, lane_y(it.from), lane_y(it.to));
@@ -152,8 +150,8 @@ pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>
 /// Draws only the lanes, one in each row of the area.
 pub(super) fn draw_lanes(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area: Rect) {
     draw_now(figure, canvas, Rect { height: area.height.min(figure.lanes.len() as u16), ..area });
-    for (lane, row) in figure.lanes.iter().zip(area.rows()) {
-        draw_lane(figure, lane, canvas, row);
+    for (index, row) in area.rows().take(figure.lanes.len()).enumerate() {
+        draw_lane(figure, index, canvas, row);
     }
 }
 
@@ -225,13 +223,14 @@ fn draw_now(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area: Rect) {
     }
 }
 
-fn draw_lane(figure: &TimeFigure, lane: &Lane, canvas: &mut StageCanvas<'_>, row: Rect) {
+fn draw_lane(figure: &TimeFigure, index: usize, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let lane = &figure.lanes[index];
     let [name, role] = &lane.name;
     let end = canvas.styled(row.x, row.y, &name.text, canvas.theme.style(name.ink).bold());
     canvas.text(end + 1, row.y, &role.text, role.ink);
     let left = row.x + figure.gutter;
     for span in &lane.spans {
-        let style = canvas.theme.band(span.tone);
+        let style = canvas.theme.band(span.tone, index);
         let x = left + span.from;
         let is_solid = matches!(span.tone, Tone::Owner(_));
         // Where bands have no ground, a line shows how long they last.

@@ -5,10 +5,12 @@ use std::ops::RangeInclusive;
 use super::Story;
 use super::network::Network;
 use super::state::{Activity, Fault, Start, State};
+use super::story::Attempt;
 use crate::learn::player::stage::Scene;
 use engine::base::{Dur, Id, SimTime};
 use engine::redis::Addr;
 use engine::redis::registry::ClaimId;
+use engine::redis::server::refusal::Refusal;
 use engine::trace::sentinel::Kind;
 use engine::trace::{Fact, HostId};
 use engine::world::journal::FaultKind;
@@ -33,7 +35,13 @@ enum Input<'a> {
     Stance(&'a Stance),
     Network(&'a Network<'a>),
     Mark(Activity),
+    /// What it thought of the victim before the failover began.
+    Opinion(Option<Activity>),
     Wiped,
+    /// A slow command blocks it until then.
+    Busy(SimTime),
+    /// Whether it receives or loads a full copy of its master's data.
+    Syncing(bool),
     /// Whether a failover has put another node in its place.
     Replaced(bool),
     Victim(&'a State),
@@ -51,6 +59,9 @@ struct NodeReader<'a> {
     killed_at: Option<SimTime>,
     next_start: Option<Start>,
     is_frozen: bool,
+    is_loading: bool,
+    is_syncing: bool,
+    busy_until: SimTime,
     /// The faults of its machine and its process, except for those above.
     faults: Vec<Fault>,
     stance: Option<&'a Stance>,
@@ -127,8 +138,15 @@ impl<'a, 's> Histories<'a, 's> {
         let host = HostId::new(node);
         let mut inputs = vec![(*self.time.start(), Input::Tick)];
         for entry in world.journal.entries.iter().filter(|entry| entry.node == Some(host)) {
-            if entry.kind == FaultKind::EmptyDisk {
-                inputs.push((entry.from, Input::Wiped));
+            match entry.kind {
+                FaultKind::EmptyDisk => inputs.push((entry.from, Input::Wiped)),
+                FaultKind::SlowCommand => {
+                    inputs.extend([
+                        (entry.from, Input::Busy(entry.until)),
+                        (entry.until, Input::Tick),
+                    ]);
+                }
+                _ => {}
             }
         }
         let record = self.scene.timeline.record();
@@ -140,6 +158,11 @@ impl<'a, 's> Histories<'a, 's> {
             inputs.push((stance.busy_until.max(at), Input::Tick));
             inputs.extend(pause_end(stance).map(|end| (end.max(at), Input::Tick)));
         }
+        let states =
+            self.scene.lanes.lanes[node].states.chunk_by(|(_, a), (_, b)| a.syncing == b.syncing);
+        inputs.extend(
+            states.map(|run| run[0]).map(|(at, state)| (at, Input::Syncing(state.syncing))),
+        );
         inputs.extend(self.networks.iter().map(|it| (it.from, Input::Network(it))));
         for failover in self.scene.lanes.failovers.iter().filter(|it| it.victim == host) {
             let Some((winner, at)) = failover.winner.zip(failover.milestones.promoted) else {
@@ -151,10 +174,25 @@ impl<'a, 's> Histories<'a, 's> {
             inputs.extend(undone.map(|(at, _)| (at, Input::Replaced(false))));
         }
         if let Some(story) = self.story {
-            inputs.push((story.attempt.began, Input::FailoverBegins));
+            let Attempt { victim, began, .. } = story.attempt;
+            let opinions = self.scene.lanes.lanes[victim].opinions.iter();
+            let mut cleared_at = None;
+            for &(at, _, is_fail) in
+                opinions.filter(|(at, holder, _)| *holder == host && *at < began)
+            {
+                // A sentinel clears ODOWN after SDOWN, which leaves no suspicion behind.
+                let opinion = match is_fail.filter(|_| cleared_at != Some(at)) {
+                    Some(true) => Some(Activity::Condemns(victim)),
+                    Some(false) => Some(Activity::Suspects(victim)),
+                    None => None,
+                };
+                cleared_at = opinion.is_none().then_some(at);
+                inputs.push((at, Input::Opinion(opinion)));
+            }
+            inputs.push((began, Input::FailoverBegins));
             let marks = story.marks.iter().filter(|mark| mark.host == node);
             inputs.extend(marks.map(|mark| (mark.at, Input::Mark(mark.activity))));
-            inputs.extend(story.attempt.promotion.map(|it| (it.at, Input::FailoverEnds)));
+            inputs.extend(story.marks_end.map(|at| (at, Input::FailoverEnds)));
             inputs.extend(self.victim.iter().map(|(at, state)| (*at, Input::Victim(state))));
         }
         inputs.retain(|(at, _)| at <= self.time.end());
@@ -167,8 +205,14 @@ impl<'a, 's> Histories<'a, 's> {
         let is_halted = !faults.is_empty();
         faults.extend(reader.network.iter().flat_map(|it| it.faults_of(node)).cloned());
         faults.extend(reader.faults.iter().cloned());
-        faults.sort();
         let activity = self.activity(node, reader, at);
+        // A cluster that is down is not the fault of its new master.
+        let refusal =
+            reader.stance.and_then(Stance::refusal).filter(|it| *it != Refusal::ClusterDown);
+        if activity == Activity::Master && !is_halted {
+            faults.extend(refusal.map(Fault::Refuses));
+        }
+        faults.sort();
         let is_shown = faults.is_empty() || !is_halted && !activity.is_idle();
         State { faults, activity: is_shown.then_some(activity) }
     }
@@ -178,8 +222,13 @@ impl<'a, 's> Histories<'a, 's> {
             return step;
         }
         if let Some(master) = reader.master {
-            let in_role = if reader.was_master { Activity::Demoted } else { Activity::Copies };
-            return in_role(master);
+            return if reader.is_syncing {
+                Activity::Syncs(master)
+            } else if reader.was_master {
+                Activity::Demoted(master)
+            } else {
+                Activity::Copies(master)
+            };
         }
         let is_voter = self.story.is_some_and(|story| story.voters.contains(&node));
         if let Some(story) = self.story.filter(|_| is_voter && reader.is_involved)
@@ -214,15 +263,18 @@ impl<'a> NodeReader<'a> {
             Input::Wiped => self.next_start = Some(Start::Empty),
             Input::Replaced(is_replaced) => self.is_replaced = is_replaced && self.master.is_none(),
             Input::Victim(state) => self.victim = Some(state),
-            Input::FailoverBegins => {
-                self.is_involved = true;
-                self.opinion = None;
+            Input::Opinion(opinion) => self.opinion = opinion,
+            Input::Busy(until) if self.down.is_none() => {
+                self.busy_until = self.busy_until.max(until)
             }
+            Input::Syncing(is_syncing) => self.is_syncing = is_syncing,
+            Input::FailoverBegins => self.is_involved = true,
             Input::FailoverEnds => {
                 self.is_involved = false;
-                self.step.take_if(|step| !matches!(step, Activity::Voted(_)));
+                self.step
+                    .take_if(|step| !(scene.is_cluster() && matches!(step, Activity::Voted(_))));
             }
-            Input::Mark(_) | Input::Tick => {}
+            Input::Mark(_) | Input::Busy(_) | Input::Tick => {}
         }
     }
 
@@ -240,7 +292,10 @@ impl<'a> NodeReader<'a> {
                 let usual = if self.killed_at == Some(at) { Start::Restart } else { Start::Plain };
                 self.down = Some(Fault::Starting(self.next_start.take().unwrap_or(usual)));
             }
-            Fact::Ready { .. } => self.down = None,
+            Fact::Ready { .. } => {
+                self.down = None;
+                self.is_loading = false;
+            }
             Fact::Paused | Fact::Resumed => self.is_frozen = *fact == Fact::Paused,
             Fact::ConnectingToMaster { ip, port, .. } => {
                 self.follow(scene.node_listening_at(Addr { ip: *ip, port: *port }));
@@ -269,6 +324,10 @@ impl<'a> NodeReader<'a> {
 
     fn read_stance(&mut self, stance: &'a Stance) {
         let previous = self.stance.replace(stance).map(|it| &it.role);
+        self.is_loading = stance.is_loading;
+        if stance.role != Role::Down {
+            self.busy_until = self.busy_until.max(stance.busy_until);
+        }
         match &stance.role {
             Role::Down => return,
             Role::Replica { master } => self.follow(master.map(Id::index)),
@@ -281,6 +340,7 @@ impl<'a> NodeReader<'a> {
             role @ Role::Sentinel { .. } if previous != Some(role) => {
                 self.is_involved &= !matches!(previous, Some(Role::Sentinel { .. }));
                 self.step = None;
+                self.opinion = None;
             }
             Role::Sentinel { .. } => {}
         }
@@ -294,6 +354,8 @@ impl<'a> NodeReader<'a> {
                 self.opinion = None;
                 self.step.take_if(|step| !matches!(step, Activity::Leads | Activity::Promotes(_)));
             }
+            // A master that wakes up may vote and step down in one instant.
+            Activity::Voted(_) | Activity::Denied(_) if self.master.is_some() => {}
             _ => self.step = Some(activity),
         }
     }
@@ -306,15 +368,17 @@ impl<'a> NodeReader<'a> {
     fn stop(&mut self, fault: Fault) {
         self.down = Some(fault);
         self.is_frozen = false;
+        self.busy_until = SimTime::ZERO;
         self.faults.retain(|fault| !matches!(fault, Fault::Tilt | Fault::Fails(_)));
         self.step = None;
         // Its files decide what it believes after the next start, and no event shows that.
-        self.opinion = Some(Activity::Running);
+        self.opinion = self.opinion.and(Some(Activity::Running));
     }
 
     fn follow(&mut self, master: Option<usize>) {
         if self.master != master {
             self.step = None;
+            self.is_syncing = false;
         }
         self.master = master;
         self.is_promoted = false;
@@ -330,12 +394,14 @@ impl<'a> NodeReader<'a> {
 
     /// Returns what keeps the process from working.
     fn halt(&self, at: SimTime) -> Option<Fault> {
-        match self.stance {
-            _ if self.down.is_some() => self.down.clone(),
-            _ if self.is_frozen => Some(Fault::Frozen),
-            Some(stance) if stance.is_loading => Some(Fault::Loading),
-            Some(stance) if at < stance.busy_until => Some(Fault::Busy),
-            _ => None,
+        if self.down.is_some() {
+            self.down.clone()
+        } else if self.is_frozen {
+            Some(Fault::Frozen)
+        } else if self.is_loading {
+            Some(Fault::Loading)
+        } else {
+            (at < self.busy_until).then_some(Fault::Busy)
         }
     }
 

@@ -102,8 +102,10 @@ impl Scene<'_> {
         let has_fault =
             |&node: &usize| histories.of(node).iter().any(|(_, it)| !it.faults.is_empty());
         let mut important = Vec::from_iter(nodes.filter(has_fault));
-        let deciding =
-            story.marks.iter().rev().filter(|mark| mark.activity >= Activity::AwaitsTurn);
+        let deciding = story.marks.iter().rev().filter(|mark| {
+            mark.activity >= Activity::AwaitsTurn
+                && story.attempt.promotion.is_none_or(|it| mark.at <= it.at)
+        });
         important.extend(deciding.map(|mark| mark.host));
         for few in [&story.voters, &story.replicas, &self.lane_clients()] {
             if few.len() <= FEW_VOTERS {
@@ -123,7 +125,7 @@ impl Scene<'_> {
         let clients = self.lane_clients();
         let mut nodes = Vec::from_iter(self.node_hosts().filter(|&node| self.was_started(node)));
         let is_troubled = |&node: &usize| {
-            let history = lasting(histories.of(node));
+            let history = lasting(histories.of(node), self.now());
             history.len() > 1 || history.iter().any(|(_, state)| is_unusual(state))
         };
         let troubled = Vec::from_iter(nodes.iter().copied().filter(is_troubled));
@@ -151,11 +153,14 @@ impl Scene<'_> {
         while groups.len() > 1 && groups.len() + least_for_clients > cue.room.lanes + 1 {
             groups.remove(groups.len() - 2);
         }
+        let has_fault =
+            |node: usize| histories.of(node).iter().any(|(_, it)| !it.faults.is_empty());
+        nodes.sort_by_cached_key(|&node| !has_fault(node));
         self.separate(groups, &[clients, nodes].concat(), histories, cue.room.lanes)
     }
 
-    /// Gives these hosts lanes of their own, in this order, as long as there is room. At first,
-    /// nodes with the same faults stay together.
+    /// Gives these hosts lanes of their own, in this order, as long as there is room. A node takes
+    /// along those whose lanes would say the same about a fault.
     fn separate(
         &self,
         mut groups: Vec<LaneGroup>,
@@ -163,26 +168,21 @@ impl Scene<'_> {
         histories: &Histories<'_, '_>,
         most: usize,
     ) -> Vec<LaneGroup> {
-        let mut faults: BTreeMap<usize, BTreeSet<Fault>> = BTreeMap::new();
-        for &node in hosts.iter().filter(|&&host| self.is_node(host)) {
-            let own =
-                || histories.of(node).into_iter().flat_map(|(_, state)| state.faults).collect();
-            faults.entry(node).or_insert_with(own);
-        }
-        faults.retain(|_, own| !own.is_empty());
-        let turns = hosts.iter().filter(|host| faults.contains_key(host) || !self.is_node(**host));
-        let together = turns.take_while(|_| !faults.is_empty()).map(|&host| (host, true));
-        for (host, with_alike) in together.chain(hosts.iter().map(|&host| (host, false))) {
-            let is_full = groups.len() >= most;
-            let Some(group) = groups.iter_mut().find(|it| !is_full && it.hosts.contains(&host))
-            else {
+        let states = |node: usize| Vec::from_iter(histories.of(node).into_iter().map(|(_, it)| it));
+        let mut done: BTreeSet<usize> = BTreeSet::new();
+        for &host in hosts {
+            if groups.len() >= most || done.contains(&host) {
+                continue;
+            }
+            let Some(group) = groups.iter_mut().find(|it| it.hosts.contains(&host)) else {
                 continue;
             };
-            let is_alike = |other: &usize| {
-                *other == host || with_alike && faults.get(other) == faults.get(&host)
-            };
+            let own = if self.is_node(host) { states(host) } else { Vec::new() };
+            let has_fault = own.iter().any(|state| !state.faults.is_empty());
+            let is_alike = |other: usize| other == host || has_fault && states(other) == own;
             let (leaving, staying): (Vec<_>, Vec<_>) =
-                group.hosts.iter().partition(|it| is_alike(it));
+                group.hosts.iter().partition(|&&it| is_alike(it));
+            done.extend(leaving.iter().copied());
             if !staying.is_empty() {
                 group.hosts = staying;
                 let part = group.part;
@@ -267,7 +267,7 @@ impl Scene<'_> {
         histories: &Histories<'_, '_>,
         room: FigureRoom,
     ) -> Vec<Band> {
-        let own = Vec::from_iter(nodes.iter().map(|&node| lasting(histories.of(node))));
+        let own = Vec::from_iter(nodes.iter().map(|&node| lasting(histories.of(node), self.now())));
         let times = BTreeSet::from_iter(own.iter().flatten().map(|(at, _)| *at));
         let mut states: Vec<LaneState> = Vec::new();
         for at in times {
@@ -323,14 +323,10 @@ impl Scene<'_> {
             }
             parts.push((forms, tone));
         }
-        let (newest, mut tone) =
-            parts.get(news.unwrap_or(0)).cloned().unwrap_or((Vec::new(), Tone::Calm));
-        if !tone.is_notable() {
-            tone = parts.iter().map(|(_, it)| *it).max_by_key(|it| it.weight()).unwrap_or(tone);
-        }
-        if let Some((_, owner @ Tone::Owner(_))) = parts.last() {
-            tone = *owner;
-        }
+        let newest =
+            parts.get(news.unwrap_or(0)).map(|(forms, _)| forms.clone()).unwrap_or_default();
+        let tones = parts.iter().map(|(_, tone)| *tone);
+        let tone = tones.max_by_key(|tone| tone.weight()).unwrap_or(Tone::Calm);
         let mut forms = Vec::new();
         if parts.len() > 1 {
             let longest = parts.iter().filter_map(|(forms, _)| forms.first().map(String::as_str));
@@ -385,11 +381,13 @@ impl Scene<'_> {
 }
 
 /// Leaves out the steps of a start that took no noticeable time.
-fn lasting(history: History) -> History {
+fn lasting(history: History, now: SimTime) -> History {
     let mut lasting = History::new();
     let mut states = history.into_iter().peekable();
     while let Some((at, state)) = states.next() {
-        let is_brief = states.peek().is_some_and(|(next, _)| *next < at + MIN_OUTAGE);
+        let is_brief = states
+            .peek()
+            .is_some_and(|(next, _)| *next < at + MIN_OUTAGE && !(at..*next).contains(&now));
         let is_noise = is_brief && state.is_transitional() && !lasting.is_empty();
         if !is_noise && lasting.last().is_none_or(|(_, last)| *last != state) {
             lasting.push((at, state));

@@ -135,7 +135,6 @@ impl EventReader<'_, '_> {
     fn read_sentinel_event(&mut self, news: &SentinelEvent) -> Option<Activity> {
         if let Detail::Vote { leader, .. } = &news.detail {
             let candidate = self.sentinel_with_id(leader).filter(|&it| it != self.host)?;
-            self.last_time(candidate, Activity::Asks)?;
             return Some(self.vote_for(candidate));
         }
         let about = news.about.as_ref()?;
@@ -146,14 +145,14 @@ impl EventReader<'_, '_> {
             _ if subject != self.victim => return None,
             Kind::Sdown => Activity::Suspects(subject),
             Kind::OdownCleared if self.still_suspects() => Activity::Suspects(subject),
-            Kind::SdownCleared => Activity::Hears(subject),
+            Kind::SdownCleared | Kind::Reset => Activity::Hears(subject),
             Kind::Odown => Activity::Condemns(subject),
             Kind::TryFailover if self.is_commanded() => Activity::Commanded("SENTINEL FAILOVER"),
             Kind::TryFailover => Activity::Asks,
             Kind::Elected => self.leadership(),
             Kind::AbortNotElected => Activity::GaveUp(Defeat::NoMajority),
             Kind::AbortNoGoodSlave => Activity::GaveUp(Defeat::NoFitReplica),
-            Kind::AbortSlaveTimeout => Activity::GaveUp(Defeat::Timeout),
+            Kind::AbortSlaveTimeout | Kind::AbortMasterTimeout => Activity::GaveUp(Defeat::Timeout),
             _ => return None,
         })
     }
@@ -238,6 +237,7 @@ impl EventReader<'_, '_> {
         self.add_request_of(candidate);
         if !self.story.has_part(self.host) {
             self.story.new_voters.push(self.host);
+            self.story.new_voters.sort_unstable();
         }
         Activity::Voted(candidate)
     }

@@ -42,6 +42,8 @@ pub(super) enum Fault {
     Fails(Arc<str>),
     /// Its clock has jumped by this many milliseconds.
     Clock(i64),
+    /// It has been promoted, but does not accept writes.
+    Refuses(Refusal),
 }
 
 /// What has changed since a process last ran.
@@ -75,6 +77,8 @@ pub(super) enum Activity {
     Copies(usize),
     /// A former master copies another.
     Demoted(usize),
+    /// It receives or loads a full copy of this master's data.
+    Syncs(usize),
     HasNoSlots,
     RefusesWrites(Refusal),
     HoldsWrites,
@@ -108,7 +112,10 @@ impl State {
     /// Whether it is a normal step of a start or a synchronisation, which matters only if it lasts.
     pub fn is_transitional(&self) -> bool {
         matches!(self.faults.first(), Some(Fault::Starting(Start::Plain) | Fault::Loading))
-            || matches!(self.activity, Some(Activity::RefusesWrites(_) | Activity::HasNoSlots))
+            || matches!(
+                self.activity,
+                Some(Activity::Syncs(_) | Activity::RefusesWrites(_) | Activity::HasNoSlots)
+            )
     }
 }
 
@@ -148,7 +155,9 @@ impl Scene<'_> {
         use Activity::*;
         match activity {
             Running | Watches(_) | Hears(_) | Waits(_) | Copies(_) | Demoted(_) => Tone::Calm,
-            Voted(_) | AwaitsTurn | Commanded(_) | Asks | Leads | Promotes(_) => Tone::Active,
+            Syncs(_) | Voted(_) | AwaitsTurn | Commanded(_) | Asks | Leads | Promotes(_) => {
+                Tone::Active
+            }
             HasNoSlots | HoldsWrites | Suspects(_) | Denied(_) | GaveUp(_) => Tone::Doubt,
             MasterToo | RefusesWrites(_) => Tone::Doubt,
             Condemns(_) => Tone::Harm,
@@ -202,6 +211,9 @@ impl Scene<'_> {
                     tr!(lang, "errors for {command}", "{command} 报错"),
                     tr!(lang, "errors", "报错"),
                 ]
+            }
+            Fault::Refuses(refusal) => {
+                self.activity_forms(Activity::RefusesWrites(*refusal), false)
             }
             Fault::Clock(ms) => {
                 let sign = if *ms < 0 { '-' } else { '+' };
@@ -263,6 +275,10 @@ impl Scene<'_> {
             Activity::Demoted(node) => vec![
                 tr!(lang, "replica of {}", "{} 的从节点", self.name(node)),
                 tr!(lang, "replica", "从节点"),
+            ],
+            Activity::Syncs(node) => vec![
+                tr!(lang, "full sync from {}", "从 {} 全量同步", self.name(node)),
+                tr!(lang, "full sync", "全量同步"),
             ],
             Activity::HasNoSlots => vec![tr!(lang, "no slots", "没有槽")],
             Activity::RefusesWrites(refusal) => {

@@ -19,6 +19,8 @@ const CLUSTER_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 const SENTINEL_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::Votes, Phase::Promotion];
+/// A sentinel goes on with a failover until it hears of the promotion. It is followed for this long.
+const SENTINEL_NEWS_TIME: Dur = Dur::secs(5);
 
 /// A master that has been replaced, or would have to be.
 #[derive(Clone, Copy)]
@@ -69,6 +71,8 @@ pub(in crate::learn::player::stage) struct Story {
     pub(super) first_write: Option<Step>,
     /// In the order of the trace.
     pub(super) marks: Vec<Mark>,
+    /// The time after which nothing belongs to it. `None` without a promotion.
+    pub(super) marks_end: Option<SimTime>,
     pub messages: Vec<Message>,
 }
 
@@ -204,12 +208,16 @@ impl Scene<'_> {
             steps: Vec::new(),
             first_write: None,
             marks: Vec::new(),
+            marks_end: None,
             messages: Vec::new(),
         };
         match attempt.promotion {
             Some(promotion) => {
                 self.add_explained_steps(&mut story, promotion);
-                self.add_marks(&mut story, promotion.at);
+                let news_time = if self.is_cluster() { Dur::ZERO } else { SENTINEL_NEWS_TIME };
+                let end = promotion.at + news_time;
+                story.marks_end = Some(end);
+                self.add_marks(&mut story, self.now().clamp(promotion.at, end));
             }
             None => {
                 self.add_marks(&mut story, self.horizon());

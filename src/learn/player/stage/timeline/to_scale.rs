@@ -6,6 +6,7 @@ use super::band::spans;
 use super::history::Histories;
 use super::lanes::{LaneGroup, Part};
 use super::parts::{columns, first_fitting};
+use super::state::Activity;
 use super::story::Attempt;
 use super::{Tick, TimeFigure};
 use crate::analysis::explain::marks::past_marks;
@@ -28,7 +29,15 @@ impl Scene<'_> {
         let steps = passed.0.div_ceil(AXIS_STEP.0).max(2);
         let from = self.formed_at() + AXIS_STEP * steps.saturating_sub(MAX_AXIS_STEPS);
         let time = from..from + AXIS_STEP * steps.min(MAX_AXIS_STEPS);
-        let histories = Histories::new(self, None, from..=self.now().max(from));
+        // The lanes show why a master that was declared failed has not been replaced.
+        let has_faults = self.world.journal.during(from, self.now()).next().is_some();
+        let attempt =
+            if has_faults && !cue.is_lesson { self.first_attempt(from..self.now()) } else { None };
+        let story = attempt.map(|attempt| self.tell(attempt)).filter(|story| {
+            let mut past = story.marks.iter().take_while(|mark| mark.at <= self.now());
+            past.any(|mark| matches!(mark.activity, Activity::Condemns(_)))
+        });
+        let histories = Histories::new(self, story.as_ref(), from..=self.now().max(from));
         let groups = self.troubled_groups(&histories, cue);
         self.scaled_figure(&groups, &histories, time, AXIS_MARGIN, cue)
     }
@@ -109,7 +118,7 @@ impl Scene<'_> {
         }
     }
 
-    /// Returns the faults, the latest first, and then the times for which they leave room.
+    /// Returns the faults, the latest first, and then the repairs and times for which they leave room.
     fn ticks(
         &self,
         axis: Range<SimTime>,
@@ -128,7 +137,8 @@ impl Scene<'_> {
                 ticks.push(Tick { x, is_time, label: Span::new(text, ink) });
             }
         };
-        let faults = if cue.is_blind { Vec::new() } else { past_marks(self.world) };
+        let mut faults = if cue.is_blind { Vec::new() } else { past_marks(self.world) };
+        faults.sort_by_key(|mark| mark.is_fault);
         for mark in faults.iter().rev().filter(|it| self.formed_at() + it.at >= axis.start) {
             let command = mark.text.split(' ').next().unwrap_or_default();
             let forms = vec![format!("▼ {}", mark.text), format!("▼ {command}"), "▼".into()];

@@ -29,8 +29,13 @@ pub(super) fn mistake(world: &World, node: usize, label: &str) -> Option<String>
     let claims = Vec::from_iter(label.split(AND));
     if let Some(claim) = claims.iter().find(|claim| !truth.confirms(claim)) {
         let master = truth.master().map(|master| &world.hosts[master].name);
-        let (process, role) = (world.process(host), world.view_role(host));
-        return Some(format!("`{claim}` is false: {process:?}, {role:?}, follows {master:?}"));
+        let process = world.process(host);
+        let role = world.view_role(host);
+        let named = claim.split([' ', ',', ':']).find_map(|word| world.host(word));
+        let opinion = named.map(|other| truth.opinion_of(other));
+        return Some(format!(
+            "`{claim}` is false: {process:?}, {role:?}, follows {master:?}, opinion {opinion:?}"
+        ));
     }
     let is_shown =
         |words: &&[&str]| claims.iter().any(|it| words.iter().any(|word| it.starts_with(word)));
@@ -49,6 +54,12 @@ impl Truth<'_> {
             Process::Stopped => faults.push(&["killed", "stopped", "not started"]),
             Process::Starting => faults.push(&STARTS),
             Process::Paused => faults.push(&["frozen"]),
+            // The world keeps no record of a cluster replica's own work. Its lane says "full sync".
+            _ if world.is_cluster() && world.view_role(self.host) == Role::Replica => {
+                if self.has_fault(FaultKind::SlowCommand) && machine.busy_until > world.now() {
+                    faults.push(&["busy", "loading"]);
+                }
+            }
             _ if self.is_loading() => faults.push(&["loading"]),
             _ if machine.busy_until >= world.now() + MIN_OUTAGE => faults.push(&["busy"]),
             _ => {}
@@ -59,7 +70,7 @@ impl Truth<'_> {
             (self.is_in_tilt(), &["in TILT"]),
             (machine.disk_full, &["disk full"]),
             (machine.slow_disk > Dur::ZERO, &["slow disk"]),
-            (self.has_errors(), &["errors"]),
+            (self.has_fault(FaultKind::Errors), &["errors"]),
             (self.has_wrong_clock(), &["clock"]),
         ];
         faults.extend(others.into_iter().filter(|(is_so, _)| *is_so).map(|(_, words)| words));
@@ -95,16 +106,20 @@ impl Truth<'_> {
             _ if says(&["in TILT"]) => self.is_in_tilt(),
             _ if says(&["disk full"]) => machine.disk_full,
             _ if says(&["slow disk"]) => machine.slow_disk > Dur::ZERO,
-            _ if says(&["errors"]) => self.has_errors(),
+            _ if says(&["errors"]) => self.has_fault(FaultKind::Errors),
             _ if says(&["clock"]) => self.has_wrong_clock(),
             _ if !machine.is_active() => false,
             _ if says(&["running"]) => true,
-            _ if says(&["copy of", "replica of"]) => self.master() == other,
+            _ if says(&["copy of", "replica of", "full sync"]) => self.master() == other,
             _ if says(&["master", "no slots", "refuses", "holds"]) => role == Role::Master,
             _ if says(&["watches"]) => self.watched() == other,
             _ if says(&["hears"]) => opinion < Some(Opinion::Suspected) && !self.misses(other),
             _ if says(&["waits for"]) => {
                 !matches!(opinion, Some(Opinion::Suspected | Opinion::Failed)) && self.misses(other)
+            }
+            // After a start without its files, a node has a new ID, of which nobody has an opinion.
+            _ if says(&["suspects", "marks"]) && other.is_some_and(|it| self.has_new_id(it)) => {
+                true
             }
             _ if says(&["suspects"]) => opinion == Some(Opinion::Suspected),
             _ if says(&["marks"]) => opinion == Some(Opinion::Failed),
@@ -163,6 +178,12 @@ impl Truth<'_> {
         })
     }
 
+    fn has_new_id(&self, node: HostId) -> bool {
+        let mut entries = self.world.journal.entries.iter();
+        self.world.is_cluster()
+            && entries.any(|it| it.kind == FaultKind::EmptyDisk && it.node == Some(node))
+    }
+
     fn is_loading(&self) -> bool {
         self.world.server(self.host).is_some_and(|server| server.loading)
     }
@@ -171,10 +192,10 @@ impl Truth<'_> {
         self.sentinel.as_ref().is_some_and(|view| view.tilt)
     }
 
-    fn has_errors(&self) -> bool {
+    fn has_fault(&self, kind: FaultKind) -> bool {
         let mut faults = self.world.journal.in_force(self.world.now());
         self.world.process(self.host).runs()
-            && faults.any(|it| it.kind == FaultKind::Errors && it.node == Some(self.host))
+            && faults.any(|it| it.kind == kind && it.node == Some(self.host))
     }
 
     fn has_wrong_clock(&self) -> bool {
