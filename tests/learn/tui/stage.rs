@@ -121,7 +121,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
 fn elections_in_other_shards_are_not_part_of_a_failover() {
     let mut model = built_in("@/incidents/several-masters-die.toml");
     go(&mut model, 14_000);
-    assert_shows(&model, "Failover at 5 s: n3 is not yet replaced");
+    assert_shows(&model, "n3 is not yet replaced");
     assert_shows(&model, "n10 asks the masters for their votes to replace n3");
     assert_shows(&model, "votes for n10");
 }
@@ -243,10 +243,11 @@ fn suspicions_travel_to_the_node_that_counts_them() {
     assert!(early.is_some() && early < filled(&model), "{}", screen(&model));
     // Both masters suspect n1 before any node knows that.
     go(&mut model, 10_900);
-    assert!(!screen(&model).contains("needs 2 ✓"), "{}", screen(&model));
+    assert!(!screen(&model).contains("2 ✓"), "{}", screen(&model));
     go(&mut model, 11_000);
-    assert_shows(&model, "n6 knows of 2 suspicions, and needs 2 ✓");
+    assert_shows(&model, "suspicions: 2 of 2 ✓");
     resize(&mut model, (160, 45));
+    assert_shows(&model, "n6 knows of 2 suspicions, and needs 2 ✓");
     assert_shows(&model, "n1 is FAIL");
 }
 
@@ -441,6 +442,7 @@ fn sentinels_show_their_votes_and_what_is_missing() {
     line(&mut model, "s3> SENTINEL SET mymaster quorum 1");
     line(&mut model, "kill n1");
     go(&mut model, 9_000);
+    resize(&mut model, LARGE);
     for text in
         ["quorum 1", "▏ODOWN: asks", "voted for itself", "s3 has 1 vote in epoch 1, and needs 2"]
     {

@@ -85,7 +85,7 @@ pub(super) fn spans(
         let sequels =
             earlier.iter().flat_map(|word| forms.iter().map(move |it| format!("{word} → {it}")));
         let all_forms = sequels.chain(forms.iter().cloned());
-        let mut label = first_fitting(all_forms, (to - from).saturating_sub(2));
+        let mut label = first_fitting(all_forms, (end - from).saturating_sub(2));
         if label.is_empty() {
             label = first_fitting(forms.last().cloned(), (end - from).saturating_sub(1));
         }

@@ -267,7 +267,11 @@ impl Scene<'_> {
             }
             wishes
         };
-        let mut wishes = vec![headings(false, false)];
+        let mut wishes = Vec::new();
+        for saved in [1, 0] {
+            let tight = |it: Distance| vec![Distance { columns: it.columns - saved, ..it }];
+            wishes.extend(headings(false, false).into_iter().map(tight));
+        }
         wishes.extend(bands.iter().map(|&(_, from, to)| vec![Distance { from, to, columns: 1 }]));
         wishes.extend(labels(0, 1));
         wishes.extend(layout.spacing.gaps(1).into_iter().map(|gap| vec![gap]));

@@ -116,10 +116,11 @@ impl Scene<'_> {
     }
 
     /// Returns lanes for the clients, and for the nodes to which something has happened. If there
-    /// are neither, all nodes get lanes.
+    /// are no such nodes, all get lanes, unless the clients `may_stand_alone`.
     pub(super) fn troubled_groups(
         &self,
         histories: &Histories<'_, '_>,
+        may_stand_alone: bool,
         cue: &Cue,
     ) -> Vec<LaneGroup> {
         let clients = self.lane_clients();
@@ -131,7 +132,7 @@ impl Scene<'_> {
         let troubled = Vec::from_iter(nodes.iter().copied().filter(is_troubled));
         if cue.is_blind {
             nodes.clear();
-        } else if !troubled.is_empty() || !clients.is_empty() {
+        } else if !troubled.is_empty() || may_stand_alone && !clients.is_empty() {
             nodes = troubled;
         }
         let mut parts: BTreeMap<Part, Vec<usize>> = BTreeMap::new();
@@ -178,8 +179,9 @@ impl Scene<'_> {
                 continue;
             };
             let own = if self.is_node(host) { states(host) } else { Vec::new() };
-            let has_fault = own.iter().any(|state| !state.faults.is_empty());
-            let is_alike = |other: usize| other == host || has_fault && states(other) == own;
+            let takes_part = own.iter().any(|it| it.activity >= Some(Activity::Suspects(0)));
+            let is_only_hit = !takes_part && own.iter().any(|state| !state.faults.is_empty());
+            let is_alike = |other: usize| other == host || is_only_hit && states(other) == own;
             let (leaving, staying): (Vec<_>, Vec<_>) =
                 group.hosts.iter().partition(|&&it| is_alike(it));
             done.extend(leaving.iter().copied());
@@ -320,6 +322,9 @@ impl Scene<'_> {
             }
             if previous.is_some_and(|it| it.activity() != Some(*activity)) {
                 news.get_or_insert(parts.len());
+            }
+            if *activity == Activity::Master {
+                news = Some(parts.len());
             }
             parts.push((forms, tone));
         }

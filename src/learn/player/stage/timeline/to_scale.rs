@@ -38,7 +38,7 @@ impl Scene<'_> {
             past.any(|mark| matches!(mark.activity, Activity::Condemns(_)))
         });
         let histories = Histories::new(self, story.as_ref(), from..=self.now().max(from));
-        let groups = self.troubled_groups(&histories, cue);
+        let groups = self.troubled_groups(&histories, true, cue);
         self.scaled_figure(&groups, &histories, time, AXIS_MARGIN, cue)
     }
 
@@ -49,7 +49,7 @@ impl Scene<'_> {
         let histories = Histories::new(self, story.as_ref(), from..=to);
         let groups = match &story {
             Some(story) => self.groups_by_part(story, cue.room.lanes),
-            None => self.troubled_groups(&histories, cue),
+            None => self.troubled_groups(&histories, false, cue),
         };
         self.scaled_figure(&groups, &histories, from..to, 0, cue)
     }
