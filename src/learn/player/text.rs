@@ -13,11 +13,6 @@ pub fn about(duration: Dur) -> String {
     duration.rounded()
 }
 
-/// Like [`about`], with an ellipsis if the time is still growing.
-pub(crate) fn length_text(length: Dur, is_over: bool) -> String {
-    if is_over { about(length) } else { about(length) + "…" }
-}
-
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
 pub fn speed((simulated, real): (u64, u64)) -> String {
     if real != 1 {

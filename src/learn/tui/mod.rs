@@ -13,7 +13,6 @@ pub mod live;
 pub mod model;
 pub mod picker;
 pub mod picture;
-mod ranking;
 pub(crate) mod run;
 pub mod session;
 pub(crate) mod stage;

@@ -8,7 +8,6 @@ use ratatui::crossterm::event::{
 };
 use ratatui::{Frame, layout::Size};
 
-use super::ranking::{best_first, rank};
 use super::session::{Screen, ScreenRequest};
 use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
@@ -153,8 +152,9 @@ impl List {
 
     fn matching_rows(&self, query: &str) -> Vec<ListRow> {
         let all = self.entries.iter().enumerate();
-        let found = all.filter_map(|(i, entry)| Some((rank(query, &entry.search_text(), "")?, i)));
-        best_first(found.collect()).into_iter().map(ListRow::Entry).collect()
+        let mut found = Vec::from_iter(all.filter_map(|(i, it)| Some((rank(query, it)?, i))));
+        found.sort_unstable();
+        found.into_iter().map(|(_, i)| ListRow::Entry(i)).collect()
     }
 
     fn folder_rows(&self) -> Vec<ListRow> {
@@ -372,6 +372,20 @@ impl List {
             _ => {}
         }
     }
+}
+
+/// Returns `None` unless an entry has every word of a query. The lowest rank is the best.
+fn rank(query: &str, entry: &Entry) -> Option<usize> {
+    const MID_WORD_PENALTY: usize = 4;
+    let text = entry.search_text().to_lowercase();
+    let mut rank = 0;
+    for word in query.to_lowercase().split_whitespace() {
+        let (before, after) = text.split_once(word)?;
+        rank += usize::from(!before.is_empty())
+            + usize::from(after.starts_with(char::is_alphanumeric))
+            + usize::from(before.ends_with(char::is_alphanumeric)) * MID_WORD_PENALTY;
+    }
+    Some(rank)
 }
 
 impl Screen for List {

@@ -23,11 +23,6 @@ pub(crate) fn wrap(text: &str, room: usize) -> Vec<String> {
     lines(text, options(room).break_words(true))
 }
 
-/// Like [`wrap`], but a word that is longer than a line stays whole.
-pub(crate) fn wrap_words(text: &str, room: usize) -> Vec<String> {
-    lines(text, options(room).break_words(false))
-}
-
 /// Wraps text, with `first` before its first line and `others` before the rest. Commands in
 /// backticks and long words, such as paths, stay whole, because the reader may copy them.
 pub(crate) fn wrap_hanging(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {

@@ -106,10 +106,8 @@ fn wraps_long_notes() {
     assert!(rows(&draw(&model))[29].contains("space pause"));
     model.note = Some(format!("what is wrong is said {}to its end", "at length ".repeat(8)));
     let screen = rows(&draw(&model));
-    assert!(
-        screen[27].contains("what is wrong") && screen[28].ends_with("to its end"),
-        "{screen:#?}"
-    );
+    let first = screen.iter().position(|row| row.contains("what is wrong")).expect("the note");
+    assert!(screen[first + 1].ends_with("to its end"), "{screen:#?}");
 }
 
 /// The console wraps long output, and commands to a dead node fail as in redis-cli.

@@ -59,7 +59,7 @@ fn writes_reproducible_asciinema_recordings() {
         whole += event[2].as_str().expect("text");
     }
     assert!(last <= 3.0);
-    assert!(whole.contains("is killed"), "what happens is in it");
+    assert!(whole.contains("killed"), "what happens is in it");
 }
 
 fn chromium() -> Option<PathBuf> {

@@ -87,7 +87,7 @@ fn brackets_select_nodes_and_arrows_recall_commands() {
 fn tab_closes_a_long_reply() {
     let mut user = visitor();
     user.enter("info").wait(0.2).sees("# Server").press(KeyCode::Tab);
-    user.sees("Events").sees("○ n4 replica").sees_no("# Server");
+    user.sees("Events").sees("○ n4 replica").sees_no("redis_version");
 }
 
 #[test]

@@ -164,7 +164,7 @@ fn explains_the_first_kill_step_by_step() {
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The timeline says where the seconds went.
-    user.sees("1 silence").sees("4 votes").until("✓ ok").resize((120, 58));
+    user.sees("▏silence").sees("▏votes").until("▏ok").resize((120, 58));
 
     user.until("enter lesson 18").press(KeyCode::Enter).sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
@@ -325,7 +325,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.enter("cut n1");
-    user.until("n4 took over from n1").sees("✗ cut off").sees("silence");
+    user.until("n4 took over from n1").sees("▏cut off").sees("silence");
     // Now the client is on the side of the old master.
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.enter("cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);

@@ -24,10 +24,7 @@ pub(crate) enum LessonInput {
     Type(String),
     /// Turn the dial to one of its values.
     Turn(usize),
-    /// Check the exercise, even if nothing has changed since the last check.
-    Check,
     Hint,
-    Solution,
     /// Go to the exercise, or start it again.
     Exercise,
     /// At the last stop, go on with the next lesson of the core path.

@@ -169,18 +169,16 @@ impl LessonPath {
                 }
                 return;
             }
-            // Any input closes a failed check, and Enter and Check do nothing more.
+            // Any input closes a failed check, and Enter does nothing more.
             self.clock = LessonClock::at(self.clock.run, outcome.left_at);
             self.exercise.outcome = None;
-            if matches!(input, LessonInput::Enter | LessonInput::Check) {
+            if *input == LessonInput::Enter {
                 return;
             }
         }
         let request = match input {
             LessonInput::Enter => self.request_of_enter(attempt),
-            LessonInput::Check => ExerciseRequest::Check,
             LessonInput::Hint => ExerciseRequest::Hint,
-            LessonInput::Solution => ExerciseRequest::Solution,
             LessonInput::Skip => ExerciseRequest::GiveUp,
             _ => return,
         };

@@ -21,14 +21,10 @@ impl Model {
     }
 
     pub(super) fn update_narration(&mut self) {
-        let text = self.current_narration();
+        let text = self.run_moment().narration(&self.outline).map(String::from);
         if self.narration.text != text {
             self.narration = Narration { text, shown_for: Dur::ZERO };
         }
-    }
-
-    fn current_narration(&self) -> Option<String> {
-        self.run_moment().narration(&self.outline).map(String::from)
     }
 
     /// Returns the reading time that is left for the narration.

@@ -27,14 +27,10 @@ impl Model {
         self.timeline().record()
     }
 
-    /// Returns the events up to the current moment.
-    pub(super) fn past(&self) -> &[Event] {
-        &self.record()[..self.record().partition_point(|e| e.at <= self.now())]
-    }
-
     /// Returns the events within `span` before the current time, latest first.
     pub(super) fn recent(&self, span: Dur) -> impl Iterator<Item = &Event> {
-        self.past().iter().rev().take_while(move |e| e.at + span > self.now())
+        let past = &self.record()[..self.record().partition_point(|e| e.at <= self.now())];
+        past.iter().rev().take_while(move |e| e.at + span > self.now())
     }
 
     pub(crate) fn is_cluster(&self) -> bool {

@@ -31,8 +31,8 @@ impl Model {
 
     /// Returns the figures that have something to show for this deployment.
     pub fn figures(&self) -> Vec<MainFigure> {
-        let has_bus = self.is_cluster();
-        MainFigure::ALL.into_iter().filter(|it| has_bus || *it != MainFigure::Packets).collect()
+        let has_packets = self.is_cluster() || self.timeline().world().plan.has_sentinels();
+        MainFigure::ALL.into_iter().filter(|it| has_packets || *it != MainFigure::Packets).collect()
     }
 
     pub(super) fn step_figure(&mut self, towards: Towards) {

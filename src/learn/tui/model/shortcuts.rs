@@ -70,7 +70,7 @@ impl Model {
             self.go_to_next_moment();
         } else if self.is_in_phase() {
             self.skip_phase();
-        } else {
+        } else if !self.has_rows() {
             self.navigation.request = self.offer().map(|offer| ScreenRequest::Open(offer.entry));
         }
     }

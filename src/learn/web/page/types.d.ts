@@ -322,7 +322,7 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 // ---- lessons, which src/learn/player/path/card.rs documents ------------------------------------------
 
 type Input =
-  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise" | "core" | "save"
+  | "enter" | "back" | "skip" | "hint" | "exercise" | "core" | "save"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {
