@@ -14,17 +14,18 @@ use engine::base::tr;
 /// The columns of the screen for a shard's cards and the gap beside them: at least, and normally.
 const NARROWEST_SHARD: usize = 15;
 const USUAL_SHARD: usize = 19;
-const MAX_COLUMNS: usize = 5;
+const MAX_COLUMNS: usize = 7;
 /// With more nodes, only those that get a card are described in full.
 const MAX_DESCRIBED: usize = 60;
 /// A range needs this many columns of the screen to be told from its neighbours.
 const RANGE_COLUMNS: usize = 2;
 const MAX_NAMES: usize = 12;
+/// The names of so few nodes matter more than their state, if a card has room for only one line.
+const MAX_NAMES_WITH_STATE: usize = 4;
 
 /// What nodes must have in common to share a card.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Likeness {
-    is_replica: bool,
     kind: ActorKind,
     state: Option<String>,
     is_served: Option<bool>,
@@ -93,14 +94,25 @@ impl Scene<'_> {
         for node in stack.iter().copied().flatten() {
             kinds.entry(likeness(node, false)).or_default().push(node);
         }
-        kinds.values().map(|nodes| self.stacked_card(nodes)).collect()
+        let mut cards = Vec::from_iter(kinds.values().map(|nodes| self.stacked_card(nodes)));
+        // As in a single shard, a failover moves no card.
+        cards.sort_by_key(|card| card.host);
+        cards
     }
 
     fn stacked_card(&self, nodes: &[&Actor]) -> Actor {
         let first = nodes[0];
         let slots = Vec::from_iter(nodes.iter().flat_map(|node| node.slots.iter().copied()));
-        let mut lines = Vec::from_iter(first.state.clone());
-        lines.push(names_of(nodes));
+        let names = names_of(nodes);
+        let mut lines = match &first.state {
+            Some(state) if nodes.len() <= MAX_NAMES_WITH_STATE => {
+                let all = &names.forms[0];
+                let both = tr!(self.lang, "{all}: {}", "{all}：{}", state.forms[0]);
+                vec![Phrase::new(both, state.ink).or(all).or(&state.forms[0])]
+            }
+            Some(state) => vec![state.clone(), names],
+            None => vec![names],
+        };
         if !slots.is_empty() {
             let lengths = slots.iter().map(|(first, last)| u64::from(last - first) + 1);
             lines.push(self.slot_count(lengths.sum()));
@@ -158,7 +170,6 @@ impl Scene<'_> {
 
 fn likeness(node: &Actor, is_alone: bool) -> Likeness {
     Likeness {
-        is_replica: node.kind == ActorKind::Replica,
         kind: node.kind,
         state: node.state.as_ref().map(|state| state.forms[0].clone()),
         is_served: node.is_served,
@@ -196,7 +207,7 @@ fn stacks<'a>(stage: &'a StageFrame, cue: &Cue) -> Option<Vec<Stack<'a>>> {
             stacks.push(group);
         }
     }
-    stacks.sort_by_key(|stack| (stack.len() > 1, stack[0][0].host));
+    stacks.sort_by_key(|stack| (stack.len(), stack[0][0].host));
     Some(stacks)
 }
 

@@ -37,11 +37,6 @@ impl Scene<'_> {
         self.ago(Dur(cue.stopped_for.0.next_multiple_of(LOOP_TIME.0) - cue.stopped_for.0))
     }
 
-    /// Returns the heartbeats from which the viewer may pick one.
-    pub fn heartbeats(&self, cue: &Cue) -> Vec<ShownPacket> {
-        self.watcher(cue).map_or(Vec::new(), |node| self.packets(node, cue))
-    }
-
     /// Returns the heartbeats that are seen on the links of a node.
     pub(super) fn packets(&self, node: usize, cue: &Cue) -> Vec<ShownPacket> {
         let now = self.beat_time(cue);

@@ -69,7 +69,7 @@ fn draw_head(
     }
     let mut free = Rect { x, width: row.right().saturating_sub(x), ..row };
     if let Some(side) = &actor.side
-        && let Some(text) = fitting(side, free.width.saturating_sub(2))
+        && let Some(text) = fitting(side, free.width.saturating_sub(3))
     {
         let badge = format!(" {text} ");
         free.width -= columns(&badge);
