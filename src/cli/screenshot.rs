@@ -8,7 +8,7 @@ use crate::scenario::Scenario;
 use engine::base::{Error, SimTime, error};
 
 /// A picture or a recording hardly ever seeks back, so it needs few checkpoints.
-const CHECKPOINT_BYTES: u64 = 24 << 20;
+const CHECKPOINT_BYTES: u64 = 8 << 20;
 
 const MAX_WIDTH: u16 = 400;
 const MAX_HEIGHT: u16 = 200;

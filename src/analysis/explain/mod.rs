@@ -59,7 +59,7 @@ pub use anatomy::failovers;
 pub use formation::waits_for;
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 pub use mechanism::Mechanism;
-pub(crate) use promotions::RunningPromotions;
+pub(crate) use promotions::{RunningPromotions, promotions_by_command};
 pub use story::rules_at;
 pub(crate) use story::{failed_node, just_before};
 

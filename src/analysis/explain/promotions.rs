@@ -3,11 +3,11 @@
 use super::fates::join_attempts;
 use super::recap::Recap;
 use super::story::{StoryIndex, TraceStory};
-use super::{anatomy, sentinel};
+use super::{anatomy, by_command, sentinel};
 use engine::base::SimTime;
 use engine::redis::registry::Registry;
 use engine::trace::Trace;
-use engine::world::plan::Plan;
+use engine::world::{World, plan::Plan};
 
 /// Follows a trace that only grows, without reading it again from its start.
 #[derive(Clone, Debug, Default)]
@@ -42,4 +42,10 @@ impl RunningPromotions {
         recaps.sort_by_key(|recap| recap.milestones.promoted);
         recaps
     }
+}
+
+/// Returns the failovers that commands have made in a deployment without a cluster or sentinels.
+pub(crate) fn promotions_by_command(w: &World) -> Vec<Recap> {
+    let (failovers, _) = by_command::promotions(w);
+    failovers
 }

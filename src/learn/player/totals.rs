@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::service_cache::ServiceCache;
-use crate::analysis::explain::RunningPromotions;
+use crate::analysis::explain::{RunningPromotions, promotions_by_command, recap::Recap};
 use engine::base::{Dur, SimTime};
 use engine::check::ledger::{Loss, LossCourse, RequestCounts, WriterLoss};
 use engine::check::{Book, Cause};
@@ -99,7 +99,8 @@ struct CacheEntry {
     known: Option<(WorldPosition, Arc<Totals>)>,
     known_service: ServiceCache,
     promotions: RunningPromotions,
-    /// The length of the record when it was last searched for promotions.
+    failovers: Vec<Recap>,
+    /// The number of events that have been searched for promotions.
     searched_events: usize,
 }
 
@@ -183,20 +184,30 @@ impl CacheEntry {
         })
     }
 
+    fn find_failovers(&mut self, timeline: &Timeline) {
+        let world = timeline.world();
+        let has_elections = world.is_cluster() || world.plan.has_sentinels();
+        // A promotion by command can only be read from a world that has reached it.
+        let events = if has_elections { timeline.record() } else { &world.trace.events };
+        let Some(news) = events.get(self.searched_events..) else { return };
+        self.searched_events = events.len();
+        if has_elections && news.iter().any(is_promotion) {
+            self.promotions.update(timeline.recorded_trace(), timeline.names(), &world.plan);
+            self.failovers = self.promotions.all();
+        } else if !has_elections && news.iter().any(is_new_master) {
+            self.failovers = promotions_by_command(world);
+        }
+    }
+
     fn takeovers(
         &mut self,
         timeline: &Timeline,
         world: &World,
         account: &Account,
     ) -> Vec<Takeover> {
-        if let Some(news) = timeline.record().get(self.searched_events..) {
-            if news.iter().any(is_promotion) {
-                self.promotions.update(timeline.recorded_trace(), timeline.names(), &world.plan);
-            }
-            self.searched_events += news.len();
-        }
+        self.find_failovers(timeline);
         let mut takeovers = Vec::new();
-        for mut recap in self.promotions.all() {
+        for mut recap in self.failovers.iter().cloned() {
             recap.link_to(world, account);
             let outage = match recap.outage {
                 Some(span) => span.is_over.then_some(span.length()),
@@ -217,6 +228,10 @@ fn is_promotion(event: &Event) -> bool {
         Fact::Sentinel(told) => told.event == Kind::Promoted,
         _ => false,
     }
+}
+
+fn is_new_master(event: &Event) -> bool {
+    matches!(event.fact, Fact::MasterModeEnabled { .. })
 }
 
 fn losses(world: &World, book: &Book) -> Vec<LostWrites> {

@@ -1,18 +1,17 @@
-//! The stage and the details show the outages that `run` reports.
+//! The stage shows the outages that `run` reports.
 
 #![allow(clippy::disallowed_types)] // the JSON has floats
 
 use std::path::Path;
 
 use engine::base::Dur;
-use ratatui::crossterm::event::KeyCode;
 use serde_json::Value;
 use slotscope::internal::player::about;
 use slotscope::scenario;
 use slotscope::tui::Model;
 
 use super::stage::{built_in, resize};
-use super::{go, key, line, screen};
+use super::{go, line, screen};
 use crate::support::program::{output, program};
 use crate::support::sweep;
 
@@ -109,11 +108,13 @@ fn the_stage_has_the_outages_of_run() {
 #[test]
 fn a_successor_that_refuses_writes_does_not_end_the_outage() {
     let mut model = wide_player(&fixture("refuses"));
-    let caption = ["n4 is refusing writes", "NOREPLICAS", "goes on: 17 s", "writes down"];
+    let caption = ["n4 is refusing writes", "NOREPLICAS", "still down 11.2 s", "writes down"];
     assert_shows(&mut model, 20_000, &caption);
-    assert_shows(&mut model, 21_000, &["n4 replaced n1, but the outage goes on: 18 s"]);
-    key(&mut model, KeyCode::Tab);
-    assert_shows(&mut model, 22_000, &["n1 → n4  outage 19 s…"]);
+    assert_shows(
+        &mut model,
+        21_000,
+        &["n4 replaced n1 in 5.77 s; still down", "still down 12.2 s"],
+    );
 }
 
 #[test]
@@ -123,13 +124,13 @@ fn says_why_no_replica_takes_over() {
     assert_shows(
         &mut model,
         20_000,
-        &[stuck, "cluster-replica-no-failover", "Blocked: ", "silent for 17.0 s"],
+        &[stuck, "cluster-replica-no-failover", "still down", "not yet replaced, after 17.0 s"],
     );
     let mut model = wide_player(&fixture("priority-0"));
     assert_shows(
         &mut model,
         20_000,
-        &["n1 is down, and the replica", "priority", "silent for 19.0 s"],
+        &["n1 is down, and the replica", "priority", "not yet replaced, after 19.0 s"],
     );
 }
 
@@ -140,7 +141,7 @@ fn a_failover_that_will_succeed_is_never_called_stuck() {
         for ms in (7_500..11_500).step_by(sweep::choose(250, 20)) {
             let screen = screen_at(&mut model, ms);
             assert!(
-                !screen.contains("Blocked") && !screen.contains("what to do"),
+                !screen.contains("still down") && !screen.contains("what to do"),
                 "{name} at {ms} ms:\n{screen}"
             );
         }
@@ -153,7 +154,7 @@ fn a_hang_and_the_kill_that_follows_are_one_silence() {
     let mut model = wide_player(&fixture("hang-then-kill"));
     assert_shows(&mut model, 10_000, &["n1 is frozen", "silence 5 s"]);
     assert_shows(&mut model, 20_100, &["silence 15.1 s"]);
-    assert_shows(&mut model, 30_000, &["n4 replaced n1 after an outage of 21.6 s"]);
+    assert_shows(&mut model, 30_000, &["n4 replaced n1 in 21.6 s", "after an outage of 21.6 s"]);
 }
 
 #[test]
@@ -167,7 +168,11 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
         4_000,
         &["Writes succeeded again after 2.00 s, in which n2 paused writes."],
     );
-    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "n2 holds writes: 1.50 s…"]);
+    assert_shows(
+        &mut model,
+        2_500,
+        &["n2 is holding writes back", "holds writes", "ends in at most 500 ms"],
+    );
 }
 
 #[test]

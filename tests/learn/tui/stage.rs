@@ -379,7 +379,11 @@ fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
     }
     assert!(!screen(&model).contains("at risk"), "{}", screen(&model));
     assert_eq!(number_before(&model, " acknowledged writes, because"), at_risk);
-    assert!(rows(&draw(&model))[0].contains(&format!("lost {at_risk}")), "{}", screen(&model));
+    assert!(
+        rows(&draw(&model))[0].contains(&format!("{at_risk} writes lost")),
+        "{}",
+        screen(&model)
+    );
 }
 
 #[test]

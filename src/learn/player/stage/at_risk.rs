@@ -68,7 +68,7 @@ impl Scene<'_> {
         at_risk
     }
 
-    pub(super) fn lost_of(&self, client: Option<HostId>) -> WriteSet {
+    fn lost_of(&self, client: Option<HostId>) -> WriteSet {
         let mut writes = WriteSet::default();
         for part in self.totals.losses.iter().flat_map(|lost| &lost.by_writer) {
             if part.client == client {

@@ -44,7 +44,7 @@ impl Scene<'_> {
     }
 
     /// Whether no client can write anywhere. In a partition, each side may miss other slots.
-    pub(super) fn is_all_down(&self) -> bool {
+    fn is_all_down(&self) -> bool {
         self.service.unserved.len() == SLOTS && !self.is_partitioned()
     }
 

@@ -10,7 +10,9 @@ impl Scene<'_> {
         let mut spans = vec![self.main_status()];
         let lost = self.totals.lost();
         if lost > 0 {
-            spans.push(Span::new(tr!(self.lang, "lost {lost}", "丢失 {lost}"), Ink::Bad));
+            let writes = if lost == 1 { "write" } else { "writes" };
+            let text = tr!(self.lang, "{lost} {writes} lost", "丢失 {lost} 条写入");
+            spans.push(Span::new(text, Ink::Bad));
         }
         spans
     }
@@ -51,7 +53,7 @@ impl Scene<'_> {
                 Span::new(tr!(self.lang, "link cut", "链路断开"), Ink::Warn)
             }
             HealthLevel::Healthy if self.has_failing_client() => {
-                Span::new(tr!(self.lang, "writes fail", "写入失败"), Ink::Warn)
+                Span::new(tr!(self.lang, "a client fails", "有客户端写入失败"), Ink::Warn)
             }
             HealthLevel::Healthy if self.is_unprotected() => {
                 Span::new(tr!(self.lang, "unprotected", "缺少保护"), Ink::Warn)

@@ -1,9 +1,8 @@
 //! The clients' writes: where they go, and when each has ended.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
-use super::{AtRisk, Scene};
+use super::Scene;
 use engine::base::{Dur, Id, NodeTime, SimTime};
 use engine::check::ledger::{RequestCounts, WriteSet};
 use engine::redis::tools::clients::{App, ClientSpec, Outcome, topology};
@@ -24,21 +23,6 @@ pub(super) struct EndedWrite {
     pub slot: Option<u16>,
     /// `None` if it failed.
     acked: Option<AckedWrite>,
-}
-
-/// A write, with what has become of it.
-pub(super) struct GradedWrite {
-    pub write: EndedWrite,
-    pub grade: WriteGrade,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum WriteGrade {
-    Safe,
-    /// It is acknowledged, but no replica has it.
-    AtRisk,
-    Failed,
-    Lost,
 }
 
 /// Identifies a client's write in a [`WriteSet`].
@@ -187,32 +171,6 @@ impl Scene<'_> {
             return 0;
         }
         program.writes.iter().rev().take_while(|write| write.done.is_none()).count()
-    }
-
-    /// Returns the writes of this time, with both its ends.
-    pub(super) fn graded_writes(&self, time: Range<SimTime>, at_risk: &AtRisk) -> Vec<GradedWrite> {
-        let mut graded = Vec::new();
-        for write in self.writes_between(time.start.max(self.formed_at()), time.end) {
-            let client = HostId::new(write.client);
-            let grade = match write.acked {
-                None => WriteGrade::Failed,
-                _ if self
-                    .totals
-                    .losses
-                    .iter()
-                    .flat_map(|it| &it.by_writer)
-                    .any(|it| write.is_in(&it.writes, client)) =>
-                {
-                    WriteGrade::Lost
-                }
-                _ if at_risk.parts.iter().any(|it| write.is_in(&it.writes, client)) => {
-                    WriteGrade::AtRisk
-                }
-                Some(_) => WriteGrade::Safe,
-            };
-            graded.push(GradedWrite { write, grade });
-        }
-        graded
     }
 }
 

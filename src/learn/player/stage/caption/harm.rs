@@ -68,7 +68,7 @@ impl Scene<'_> {
     }
 
     pub(in crate::learn::player::stage) fn has_failing_client(&self) -> bool {
-        self.failing_client().is_some()
+        self.failing_client().is_some() || self.tied_client().is_some()
     }
 
     /// Returns a client that cannot write although the servers would let it, or could not around

@@ -1,7 +1,7 @@
 //! The stretches of time in which clients fail, wait, or write what is then lost.
 
 use crate::learn::player::stage::writes::EndedWrite;
-use crate::learn::player::stage::{Cue, Scene};
+use crate::learn::player::stage::{AtRisk, Cue, Scene};
 use crate::learn::player::totals::LostWrites;
 use engine::base::{Dur, Id, SimTime};
 use engine::check::ledger::{ClientSample, ClientState, RequestCounts, WriteSet};
@@ -11,7 +11,7 @@ use engine::trace::HostId;
 const MAX_GAP: Dur = Dur::secs(2);
 /// Failures are taken to go on for this long after the latest one.
 const AFTERGLOW: Dur = Dur::ms(500);
-/// An episode lasts at least this long if it has a number, so that it can be seen on a true scale.
+/// Writes that are lost or at risk take at least this long, so that a true scale has room for them.
 const MIN_LENGTH: Dur = Dur::secs(1);
 
 /// A stretch of time with both its ends.
@@ -141,7 +141,10 @@ impl Scene<'_> {
                 harms.push((time.unwrap_or(at_loss), harm));
             }
         }
-        for part in self.writes_at_risk(cue).parts {
+        // Any lagging replica puts writes at risk, which would hide the difference between readers.
+        let at_risk =
+            if self.is_about_reads(clients) { AtRisk::default() } else { self.writes_at_risk(cue) };
+        for part in at_risk.parts {
             let Some(client) = own(part.client) else { continue };
             let at_start = TimeRange { from: window.from, to: window.from };
             let earlier = (window.to == self.now()).then_some(at_start);
@@ -180,20 +183,25 @@ fn add_waits(samples: &[ClientSample], window: TimeRange, waits: &mut Vec<Episod
     }
 }
 
-/// Joins the waits that touch each other. One for several nodes names none of them.
+/// Joins the waits that touch each other. One for another node begins where the earlier one ends.
 fn join_waits(mut waits: Vec<Episode>) -> Vec<Episode> {
     waits.sort_by_key(|wait| wait.time.from);
     let mut joined: Vec<Episode> = Vec::new();
     for wait in waits {
-        match joined.last_mut() {
-            Some(last) if wait.time.from <= last.time.to => {
-                last.time.to = last.time.to.max(wait.time.to);
-                last.is_open |= wait.is_open;
-                if last.kind != wait.kind {
-                    last.kind = EpisodeKind::Wait(None);
-                }
-            }
-            _ => joined.push(wait),
+        let Some(last) = joined.last_mut().filter(|last| wait.time.from <= last.time.to) else {
+            joined.push(wait);
+            continue;
+        };
+        // A client that retries alternates between waiting for its node and pausing.
+        if last.kind == EpisodeKind::Wait(None) && wait.kind != EpisodeKind::Disconnected {
+            last.kind = wait.kind;
+        }
+        if wait.kind == last.kind || wait.kind == EpisodeKind::Wait(None) {
+            last.time.to = last.time.to.max(wait.time.to);
+            last.is_open |= wait.is_open;
+        } else if wait.time.to > last.time.to {
+            let time = TimeRange { from: last.time.to, ..wait.time };
+            joined.push(Episode { time, ..wait });
         }
     }
     joined

@@ -93,8 +93,13 @@ impl Scene<'_> {
         } else {
             tr!(lang, "reads: {}", "读取 {}", fail(failed_reads))
         };
+        let lost_writes = if is_about_reads {
+            tr!(lang, "writes: {lost} lost", "写入 {lost} 丢失")
+        } else {
+            tr!(lang, "{lost} lost", "{lost} 丢失")
+        };
         let mut parts = vec![
-            (lost, tr!(lang, "{lost} lost", "{lost} 丢失")),
+            (lost, lost_writes),
             (at_risk, tr!(lang, "{at_risk} at risk", "{at_risk} 可能丢失")),
             (stale, tr!(lang, "{stale} stale", "{stale} 读到旧值")),
         ];
