@@ -50,7 +50,7 @@ fn table(svg: &str) -> Vec<Vec<String>> {
     rows[first..first + 2].iter().map(|row| row[1..5].to_vec()).collect()
 }
 
-/// Returns the same figures as `run` reports them.
+/// Returns the same figures as `run` and `lab` report them.
 fn figures_of_run(options: &str) -> Vec<String> {
     let text = printed(&format!("run {options} --json --budget 0"));
     let run: Value = serde_json::from_str(&text).expect("JSON");
@@ -62,12 +62,16 @@ fn figures_of_run(options: &str) -> Vec<String> {
     let longest = outages.iter().map(length).max().unwrap_or_default().rounded();
     let is_open = outages.last().is_some_and(|outage| outage["to_ms"].is_null());
     let writes = |name: &str| run["writes"][name].as_u64().expect("a count");
-    let failovers = run["failovers"].as_array().expect("failovers");
+    // The list of failovers in that JSON has only those of clusters.
+    let seed =
+        if options.contains("--seed") { String::new() } else { format!("--seed {}", run["seed"]) };
+    let trial = printed(&format!("lab {options} {seed} --trials 1 --format jsonl"));
+    let trial: Value = serde_json::from_str(&trial).expect("JSON");
     vec![
         if is_open { format!("≥{longest}") } else { longest },
         (writes("refused") + writes("unknown")).to_string(),
         writes("lost").to_string(),
-        failovers.iter().filter(|it| it["winner"].is_string()).count().to_string(),
+        trial["metrics"]["n_failovers"].as_f64().expect("a count").to_string(),
     ]
 }
 

@@ -17,6 +17,8 @@ use engine::world::plan::{Action, Plan};
 use engine::world::probe::view::{Process, Role};
 use engine::world::{World, probe::lanes::Lanes, time_travel::Timeline};
 
+/// The page records single writes for at most this many nodes.
+const MAX_NODES_WITH_WRITES: usize = 200;
 /// A run continues for at least this long after an action.
 const TIME_AFTER_ACTION: Dur = Dur::secs(5);
 /// The longest wait for the processes of a formed deployment to accept connections.
@@ -93,7 +95,7 @@ impl BranchTimelines {
 
 impl Branch {
     pub fn new(plan: &Arc<Plan>, seed: u64) -> Branch {
-        let shows_writes = !plan.clients.is_empty() && plan.nodes.len() <= stage::MAX_NODES;
+        let shows_writes = !plan.clients.is_empty() && plan.nodes.len() <= MAX_NODES_WITH_WRITES;
         let level = if shows_writes { Level::Debug } else { Level::Notice };
         Branch::of(Timeline::new(Arc::clone(plan), seed, level))
     }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::learn::player::coach::{ChangedRun, CoachReply};
-use crate::learn::player::comparison::Subject;
+use crate::learn::player::comparison::{PairedPlayer, Subject};
 use engine::base::{Error, SimTime};
 
 impl Session {
@@ -22,13 +22,11 @@ impl Session {
     }
 
     fn compare_with(&mut self, changed: ChangedRun) -> Result<Value, Error> {
-        if self.other_run.as_ref().is_some_and(|it| matches!(it.subject, Subject::Review(_))) {
-            self.show_run(0);
-        }
         let mut replay = Session::new(changed.scenario, Some(self.seed), self.lang);
         replay.end = changed.outline.end;
         replay.outline = changed.outline;
-        self.pair_with(replay, Subject::Review(changed.change))
+        self.pair_with(replay, Subject::Review(changed.change));
+        self.compare(None)
     }
 
     /// Returns the coach's part of a frame, for the moment that the branch has been prepared for.

@@ -23,7 +23,7 @@ impl Session {
             "changes": self.changes(),
             "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get(self.lang))),
             "compared": self.comparison_info(),
-            "place": self.other_run.as_ref().map(|other| 1 - other.place),
+            "place": self.pairing.place(),
             "model": MODEL,
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,

@@ -32,11 +32,11 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use self::comparison::{OpenComparison, OtherRun};
 use crate::learn::player::adviser::Consultation;
 use crate::learn::player::branch::Branch;
 use crate::learn::player::branches::Branches;
 use crate::learn::player::coach::Coach;
+use crate::learn::player::comparison::Pairing;
 use crate::learn::player::connection::PromptConnection;
 use crate::learn::player::outline::Outline;
 use crate::learn::player::path::{self, LessonPath};
@@ -65,8 +65,7 @@ pub struct Session {
     consultation: Option<Consultation>,
     connection: PromptConnection,
     coach: Coach,
-    other_run: Option<Box<OtherRun>>,
-    comparison: Option<OpenComparison>,
+    pairing: Pairing<Session>,
 }
 
 /// The result of [`Session::ask`].
@@ -90,8 +89,7 @@ impl Session {
         Session {
             coach: Coach::new(&scenario.source),
             outline: Outline::of(&scenario),
-            other_run: None,
-            comparison: None,
+            pairing: Pairing::default(),
             scenario,
             lang,
             seed,

@@ -28,7 +28,7 @@ impl Session {
         selected: usize,
     ) -> Result<Value, Error> {
         let line = &*self.scenario.source.secrets.in_line(line);
-        self.comparison = None;
+        self.pairing.comparison = None;
         let greeting = self.add_nodes_of(line)?;
         let mut result = self.run_line(t, line, selected)?;
         if let Some(greeting) = greeting {

@@ -122,7 +122,7 @@ impl Session {
     pub(super) fn switch_branch(&mut self, index: usize) {
         self.close_review();
         self.consultation = None;
-        self.comparison = None;
+        self.pairing.comparison = None;
         self.branches.switch_to(index);
     }
 

@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{Reply, Session, library, misuse, scenarios::settings, source};
-use crate::learn::player::comparison::{Subject, SweptRun};
+use crate::learn::player::comparison::{PairedPlayer, Subject, SweptRun};
 use crate::learn::player::path::LessonPath;
 use crate::scenario::{Directives, Secrets, Source, vary::Setting};
 use engine::base::Error;
@@ -80,7 +80,8 @@ impl Tab {
         let mut first = Session::open(swept(0)?, seed, lang)?;
         let second = Session::open(swept(1)?, Some(first.seed), lang)?;
         let secrets = &source.secrets;
-        first.pair_with(second, Subject::Sweep(settings.map(|it| secrets.in_setting(&it))))?;
+        first.pair_with(second, Subject::Sweep(settings.map(|it| secrets.in_setting(&it))));
+        first.compare(None)?;
         Ok(first)
     }
 

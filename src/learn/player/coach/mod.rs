@@ -165,10 +165,6 @@ impl Coach {
         }
     }
 
-    pub fn is_free_play(&self) -> bool {
-        self.is_free_play
-    }
-
     /// Judges the present moment. Returns the announcement if a challenge has just been reached.
     /// It stays reached, whatever becomes of the run.
     pub fn watch(&mut self, run: WatchedRun<'_>) -> Option<Bilingual> {

@@ -1,6 +1,6 @@
 //! Two runs on one clock and one scale: those of a sweep, of a reviewed change, or two branches.
 //!
-//! A front end owns both runs. It lets a [`Comparison`] work until each `survey` has found the end
+//! A front end finds both runs in its `pairing`. It lets a [`Comparison`] work until each `survey` has found the end
 //! of its run, and then asks for a [`ComparisonFrame`] at any time. `scale` chooses the time that
 //! the frame shows, and `names`, `table` and `caption` have its words.
 //!
@@ -9,11 +9,13 @@
 mod caption;
 mod frame;
 mod names;
+mod pairing;
 mod scale;
 mod survey;
 mod table;
 
 pub(crate) use frame::*;
+pub(crate) use pairing::{PairedPlayer, Pairing};
 
 use self::scale::Scale;
 use self::survey::{RunSummary, Survey};

@@ -82,9 +82,6 @@ use engine::world::probe::lanes::Lanes;
 use engine::world::probe::view::{ClusterView, Observer, SlotRun};
 use engine::world::{World, time_travel::Timeline};
 
-/// The largest deployment, in nodes, whose trace has each write of the clients.
-pub(crate) const MAX_NODES: usize = 200;
-
 /// What a lesson or the viewer asks of the stage.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cue {

@@ -32,7 +32,7 @@ impl Model {
         match reply {
             CoachReply::ShowMenu => self.forget_outdated_comparison(),
             CoachReply::Replay(changed) => self.begin_replay(*changed),
-            CoachReply::ReturnToOwnRun => self.end_replay(),
+            CoachReply::ReturnToOwnRun => self.leave_comparison(),
         }
         self.hold_for_overlay();
         Ok(())

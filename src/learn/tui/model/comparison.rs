@@ -1,184 +1,39 @@
 //! Shows the run on the screen beside another one, and opens either of them.
 //!
-//! The player's own run is the clock, and the other run follows it. Two branches share a player,
-//! while each run of a sweep or a review has its own.
+//! The player's own run is the clock, and the other run follows it.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::Model;
-use crate::learn::player::branch::Branch;
-use crate::learn::player::coach::ChangedRun;
-use crate::learn::player::comparison::{Comparison, ComparisonFrame, Subject};
-use crate::learn::player::stage::FigureRoom;
+use crate::learn::player::coach::{ChangedRun, Coach};
+use crate::learn::player::comparison::{
+    Comparison, ComparisonFrame, PairedPlayer, Pairing, Subject,
+};
+use crate::learn::player::{branches::Branches, outline::Outline, stage::FigureRoom};
 use crate::learn::tui::keys::{self, Action};
 use crate::learn::tui::words::localized;
 use crate::scenario::vary::Setting;
 use engine::base::{Dur, SimTime};
 
-#[derive(Default)]
-pub(super) struct ComparisonState {
-    /// The comparison on the screen, if any.
-    shown: Option<Comparison>,
-    /// The other run of a sweep, and then that of a review. The last one is compared.
-    counterparts: Vec<Counterpart>,
+#[derive(Clone, Copy, Default)]
+pub(super) struct WayBack {
     /// Where the user's own run was when the comparison opened.
-    return_time: SimTime,
+    time: SimTime,
     /// Whether the run on the screen was opened from a comparison.
-    is_opened_run: bool,
+    leads_to_comparison: bool,
 }
 
-struct Counterpart {
-    player: Box<Model>,
-    subject: Subject,
-    /// Whether it is the upper one of the two runs.
-    is_first: bool,
-}
-
-impl Counterpart {
-    fn is_review(&self) -> bool {
-        matches!(self.subject, Subject::Review(_))
+impl PairedPlayer for Model {
+    fn parts(&self) -> (&Pairing<Model>, &Branches, &Outline) {
+        (&self.pairing, &self.branches, &self.outline)
     }
 
-    fn in_order<T>(is_first: bool, its: T, shown: T) -> [T; 2] {
-        if is_first { [its, shown] } else { [shown, its] }
-    }
-}
-
-impl Model {
-    /// Returns the player of a sweep, whose first run is this one.
-    pub fn beside(mut self, second: Model, settings: [Setting; 2]) -> Model {
-        let subject = Subject::Sweep(settings);
-        let counterpart = Counterpart { player: Box::new(second), subject, is_first: false };
-        self.comparison.counterparts.push(counterpart);
-        self.compare();
-        self
+    fn parts_mut(&mut self) -> (&mut Pairing<Model>, &mut Branches, &mut Coach) {
+        (&mut self.pairing, &mut self.branches, &mut self.coach)
     }
 
-    pub fn is_comparing(&self) -> bool {
-        self.comparison.shown.is_some()
-    }
-
-    pub(crate) fn shown_comparison(&self) -> Option<&Comparison> {
-        self.comparison.shown.as_ref()
-    }
-
-    /// Whether leaving the comparison leads back to a run that the user came from.
-    pub(crate) fn has_run_to_return_to(&self) -> bool {
-        self.comparison.counterparts.last().is_none_or(Counterpart::is_review)
-    }
-
-    pub(crate) fn esc_returns_to_comparison(&self) -> bool {
-        let is_idle = self.overlay.is_none() && self.prompt.line.is_empty();
-        self.comparison.is_opened_run && is_idle && !self.has_something_open()
-    }
-
-    pub(super) fn compare(&mut self) {
-        let comparison = match (self.comparison.counterparts.last(), self.branches.last_two()) {
-            _ if self.cue.is_blind => {
-                return self
-                    .notify(localized("Here you have to ask the nodes.", "这里只能向节点查询。"));
-            }
-            (Some(other), _) => {
-                let outlines =
-                    Counterpart::in_order(other.is_first, &other.player.outline, &self.outline);
-                Comparison::new(other.subject.clone(), outlines)
-            }
-            (None, Some(_)) => Comparison::new(Subject::Branches, [&self.outline, &self.outline]),
-            (None, None) => {
-                return self.notify(localized(
-                    "There is nothing to compare yet. Change something first.",
-                    "还没有可以对比的。请先做点改变。",
-                ));
-            }
-        };
-        if !self.comparison.is_opened_run {
-            self.comparison.return_time = self.now();
-        }
-        self.comparison.is_opened_run = false;
-        self.comparison.shown = Some(comparison);
-        self.playback.awaited = None;
-        self.drop_advice();
-        self.derived.invalidate();
-    }
-
-    /// Compares the user's own run with the same faults after a change.
-    pub(super) fn begin_replay(&mut self, ChangedRun { scenario, outline, change }: ChangedRun) {
-        self.end_replay();
-        self.comparison.return_time = self.now();
-        let mut replay = Model::of(&scenario, self.seed, self.theme, self.size);
-        replay.outline = outline;
-        replay.source = Some(scenario.source);
-        replay.secrets = self.secrets.clone();
-        let player = Box::new(self.hand_over_to(replay));
-        let subject = Subject::Review(change);
-        self.comparison.counterparts.push(Counterpart { player, subject, is_first: true });
-        self.comparison.is_opened_run = true;
-        self.compare();
-    }
-
-    /// Drops the changed run of a review, and returns to the user's own run if that is not shown.
-    pub(super) fn end_replay(&mut self) {
-        let Some(other) = self.comparison.counterparts.pop_if(|it| it.is_review()) else { return };
-        self.comparison.shown = None;
-        self.comparison.is_opened_run = false;
-        if other.is_first {
-            self.hand_over_to(*other.player);
-            self.seek(self.comparison.return_time);
-        }
-    }
-
-    /// The user has changed the run on the screen, so an earlier review of it no longer holds.
-    pub(super) fn forget_outdated_comparison(&mut self) {
-        if !self.coach.is_replaying() {
-            self.end_replay();
-        }
-        self.comparison.is_opened_run &= !self.comparison.counterparts.is_empty();
-    }
-
-    fn leave_comparison(&mut self) {
-        if !self.has_run_to_return_to() {
-            self.comparison.shown = None;
-            self.comparison.is_opened_run = true;
-            return;
-        }
-        self.coach.leave_replay();
-        self.end_replay();
-        self.comparison.shown = None;
-        self.seek(self.comparison.return_time);
-    }
-
-    /// Shows the upper run, with index 0, or the lower one in the full player.
-    fn open_run(&mut self, index: usize) {
-        let now = self.relative(self.now());
-        let was_playing = self.playing;
-        self.comparison.shown = None;
-        self.comparison.is_opened_run = true;
-        if let Some(mut other) = self.comparison.counterparts.pop() {
-            if other.is_first == (index == 0) {
-                *other.player = self.hand_over_to(*other.player);
-                other.is_first = !other.is_first;
-            }
-            match (other.is_review(), index) {
-                (true, 0) => self.coach.leave_replay(),
-                (true, _) => self.coach.resume_replay(),
-                (false, _) => {}
-            }
-            self.comparison.counterparts.push(other);
-        } else if let Some(pair) = self.branches.last_two() {
-            self.branches.switch_to(pair[index]);
-        }
-        self.seek(self.branch().absolute(now));
-        self.playing = was_playing;
-    }
-
-    /// Puts another run on the screen, and returns the one that was there.
-    fn hand_over_to(&mut self, mut next: Model) -> Model {
-        next.comparison = std::mem::take(&mut self.comparison);
-        // Each run of a sweep has its own coach, whereas a replay continues the user's review.
-        let is_sweep = next.coach.is_free_play() && self.coach.is_free_play();
-        if !is_sweep {
-            next.coach = std::mem::take(&mut self.coach);
-        }
+    fn hand_over_to(&mut self, next: &mut Model) {
+        next.way_back = self.way_back;
         next.navigation = std::mem::take(&mut self.navigation);
         next.history = std::mem::take(&mut self.history);
         next.prompt = std::mem::take(&mut self.prompt);
@@ -191,14 +46,98 @@ impl Model {
             next.playback.queue_key(key);
         }
         next.derived.invalidate();
-        std::mem::replace(self, next)
+    }
+}
+
+impl Model {
+    /// Returns the player of a sweep, whose first run is this one.
+    pub fn beside(mut self, second: Model, settings: [Setting; 2]) -> Model {
+        self.pair_with(second, Subject::Sweep(settings));
+        self.compare();
+        self
+    }
+
+    pub fn is_comparing(&self) -> bool {
+        self.pairing.comparison.is_some()
+    }
+
+    pub(crate) fn shown_comparison(&self) -> Option<&Comparison> {
+        self.pairing.comparison.as_ref()
+    }
+
+    /// Whether leaving the comparison leads back to a run that the user came from.
+    pub(crate) fn has_run_to_return_to(&self) -> bool {
+        !matches!(self.pairing.subject(), Some(Subject::Sweep(_)))
+    }
+
+    pub(crate) fn esc_returns_to_comparison(&self) -> bool {
+        let is_idle = self.overlay.is_none() && self.prompt.line.is_empty();
+        self.way_back.leads_to_comparison && is_idle && !self.has_something_open()
+    }
+
+    pub(super) fn compare(&mut self) {
+        if self.cue.is_blind {
+            self.notify(localized("Here you have to ask the nodes.", "这里只能向节点查询。"));
+        } else if self.open_comparison(None) {
+            if !std::mem::take(&mut self.way_back.leads_to_comparison) {
+                self.way_back.time = self.now();
+            }
+            self.playback.awaited = None;
+            self.drop_advice();
+            self.derived.invalidate();
+        } else {
+            self.notify(localized(
+                "There is nothing to compare yet. Change something first.",
+                "还没有可以对比的。请先做点改变。",
+            ));
+        }
+    }
+
+    /// Plays the user's own run beside the same faults after a change.
+    pub(super) fn begin_replay(&mut self, ChangedRun { scenario, outline, change }: ChangedRun) {
+        let mut replay = Model::of(&scenario, self.seed, self.theme, self.size);
+        replay.outline = outline;
+        replay.source = Some(scenario.source);
+        replay.secrets = self.secrets.clone();
+        self.way_back.leads_to_comparison &= self.pairing.has_review();
+        self.pair_with(replay, Subject::Review(change));
+        self.compare();
+        self.seek_relative(0);
+        self.playing = true;
+    }
+
+    /// The user changes the run on the screen or reviews it again, which outdates a reviewed change.
+    pub(super) fn forget_outdated_comparison(&mut self) {
+        if !self.coach.is_replaying() {
+            self.end_review();
+        }
+        self.way_back.leads_to_comparison &= self.pairing.subject().is_some();
+    }
+
+    /// Shows the run that the user came from or, in a sweep, the one that was opened last.
+    pub(super) fn leave_comparison(&mut self) {
+        self.pairing.comparison = None;
+        if self.has_run_to_return_to() {
+            self.end_review();
+            self.seek(self.way_back.time);
+        }
+        self.way_back.leads_to_comparison = self.pairing.subject().is_some();
+    }
+
+    fn open_run(&mut self, place: usize) {
+        let now = self.relative(self.now());
+        let was_playing = self.playing;
+        self.show_run(place);
+        self.way_back.leads_to_comparison = true;
+        self.seek_relative(now);
+        self.playing = was_playing;
     }
 
     pub(super) fn comparison_key(&mut self, key: KeyEvent) {
-        let Some(comparison) = &self.comparison.shown else { return };
         self.note = None;
+        let Some(comparison) = self.shown_comparison() else { return };
         let now = self.relative(self.seek_goal());
-        let (start, end) = (comparison.start(), comparison.end());
+        let start = comparison.start();
         let latest = comparison.stop().map_or(i64::MAX, |stop| stop.max(now));
         match keys::action(key) {
             Some(Action::Close | Action::Compare) => self.leave_comparison(),
@@ -209,18 +148,18 @@ impl Model {
             Some(Action::PlayPause) if self.playing => self.playing = false,
             Some(Action::PlayPause) => {
                 if now >= latest {
-                    self.seek_both(start);
+                    self.seek_relative(start);
                 }
                 self.play();
             }
-            Some(Action::Proceed) => self.seek_both(comparison.next_moment(now).unwrap_or(now)),
+            Some(Action::Proceed) => self.seek_relative(comparison.next_moment(now).unwrap_or(now)),
             Some(Action::PreviousMoment) => {
-                self.seek_both(comparison.previous_moment(now).unwrap_or(now));
+                self.seek_relative(comparison.previous_moment(now).unwrap_or(now));
             }
-            Some(Action::Back) => self.seek_both((now - comparison.step()).max(start.min(now))),
-            Some(Action::Forward) => self.seek_both((now + comparison.step()).min(latest)),
-            Some(Action::Start) => self.seek_both(start),
-            Some(Action::End) => self.seek_both(end),
+            Some(Action::Back) => self.seek_relative((now - comparison.step()).max(start.min(now))),
+            Some(Action::Forward) => self.seek_relative((now + comparison.step()).min(latest)),
+            Some(Action::Start) => self.seek_relative(start),
+            Some(Action::End) => self.seek(self.end()),
             _ if key.code == KeyCode::Char('1') => self.open_run(0),
             _ if key.code == KeyCode::Char('2') => self.open_run(1),
             _ => self.notify(localized(
@@ -230,13 +169,13 @@ impl Model {
         }
     }
 
-    fn seek_both(&mut self, time: i64) {
+    fn seek_relative(&mut self, time: i64) {
         self.seek(self.branch().absolute(time));
     }
 
     /// Plays at one speed, without the pauses and the slow motion of a single run.
     pub(super) fn tick_comparison(&mut self, passed: Dur) {
-        let Some(comparison) = self.comparison.shown.as_ref().filter(|it| it.is_ready()) else {
+        let Some(comparison) = self.shown_comparison().filter(|it| it.is_ready()) else {
             return;
         };
         let stop = comparison.stop().map(|stop| self.branch().absolute(stop));
@@ -248,7 +187,7 @@ impl Model {
 
     pub(super) fn work_on_comparison(&mut self, events: u64) {
         let now = self.relative(self.now());
-        let Some((comparison, runs)) = self.comparison_and_runs() else { return };
+        let Some((comparison, runs)) = self.compared_mut() else { return };
         if let Err(why) = comparison.work(runs, events) {
             self.leave_comparison();
             self.playing = false;
@@ -257,7 +196,7 @@ impl Model {
             let shown = comparison.open_at(now);
             let goes_on = comparison.stop().is_none_or(|stop| shown < stop);
             let was_playing = self.playing;
-            self.seek_both(shown);
+            self.seek_relative(shown);
             self.playing = was_playing && goes_on;
         }
     }
@@ -265,33 +204,13 @@ impl Model {
     /// Brings the other run to the time of the clock.
     pub(super) fn align_compared_runs(&mut self) {
         let now = self.relative(self.now());
-        if let Some((comparison, runs)) = self.comparison_and_runs() {
+        if let Some((comparison, runs)) = self.compared_mut() {
             comparison.seek(runs, now);
         }
     }
 
-    fn comparison_and_runs(&mut self) -> Option<(&mut Comparison, [&mut Branch; 2])> {
-        let comparison = self.comparison.shown.as_mut()?;
-        let runs = match self.comparison.counterparts.last_mut() {
-            Some(Counterpart { player, is_first, .. }) => {
-                Counterpart::in_order(*is_first, player.branch_mut(), self.branches.current_mut())
-            }
-            None => {
-                let pair = self.branches.last_two()?;
-                self.branches.pair_mut(pair)
-            }
-        };
-        Some((comparison, runs))
-    }
-
     pub(crate) fn comparison_frame(&self, room: FigureRoom) -> Option<ComparisonFrame> {
-        let comparison = self.comparison.shown.as_ref()?;
-        let runs = match self.comparison.counterparts.last() {
-            Some(other) => {
-                Counterpart::in_order(other.is_first, other.player.branch(), self.branch())
-            }
-            None => self.branches.last_two()?.map(|index| &self.branches.all()[index]),
-        };
+        let (comparison, runs) = self.compared()?;
         Some(comparison.frame(runs, self.relative(self.now()).max(0), room, self.lang))
     }
 }

@@ -33,7 +33,9 @@ use std::sync::Arc;
 
 use super::{home::Offers, session::ScreenRequest, theme::Theme};
 use crate::learn::player::{branch::Branch, branches::Branches, outline::Outline};
-use crate::learn::player::{coach::Coach, connection::PromptConnection, stage::Cue};
+use crate::learn::player::{
+    coach::Coach, comparison::Pairing, connection::PromptConnection, stage::Cue,
+};
 use crate::scenario::{Lesson, Scenario, lesson::Lang};
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
@@ -44,7 +46,7 @@ pub use messages::{Msg, press, update};
 pub use overlay::Overlay;
 
 use advice::AdviceState;
-use comparison::ComparisonState;
+use comparison::WayBack;
 use derived::Derived;
 use history::LineHistory;
 use narration::Narration;
@@ -103,7 +105,8 @@ pub struct Model {
     pub(super) is_still: bool,
     pub(crate) navigation: Navigation,
     pub(crate) coach: Coach,
-    comparison: ComparisonState,
+    pairing: Pairing<Model>,
+    way_back: WayBack,
     branches: Branches,
     outline: Outline,
     /// The open popup, and the lines by which it has been scrolled.
@@ -179,7 +182,8 @@ impl Model {
             narration: Narration::default(),
             navigation: Navigation::default(),
             coach: Coach::default(),
-            comparison: ComparisonState::default(),
+            pairing: Pairing::default(),
+            way_back: WayBack::default(),
             cue: Cue::default(),
             is_still: false,
         }

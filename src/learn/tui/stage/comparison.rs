@@ -219,21 +219,22 @@ fn draw_table(table: &ResultTable, rows: &Rows, canvas: &mut StageCanvas<'_>, ro
     }
 }
 
-/// Returns a line for each sentence or, if they are too many, a paragraph of as many as fit.
+/// Returns the lines of as many sentences as fit. They share lines only where they must.
 fn caption_lines(sentences: &[Span], area: Rect) -> Vec<Span> {
-    let wrapped = |sentence: &Span| guide::wrapped(sentence, (area.width - guide::MARGIN).into());
-    let fits = |lines: &[Span]| lines.len() <= area.height.into();
-    let mut lines = Vec::new();
-    for count in (1..=sentences.len()).rev() {
-        lines = sentences[..count].iter().flat_map(wrapped).collect();
-        if !fits(&lines) {
-            let texts = Vec::from_iter(sentences[..count].iter().map(|it| it.text.as_str()));
-            lines = wrapped(&Span::new(texts.join(" ").replace("。 ", "。"), Ink::Text));
-        }
-        if fits(&lines) {
-            break;
+    let room = area.width - guide::MARGIN;
+    let rows = usize::from(area.height);
+    let mut lines: Vec<Span> = Vec::new();
+    for sentence in sentences {
+        let more = guide::wrapped(sentence, room.into());
+        if let (Some(last), [only]) = (lines.last_mut(), &more[..])
+            && sentences.len() > rows
+            && columns(&last.text) + 1 + columns(&only.text) <= room
+        {
+            last.text = format!("{} {}", last.text, only.text).replace("。 ", "。");
+        } else if lines.is_empty() || lines.len() + more.len() <= rows {
+            lines.extend(more);
         }
     }
-    lines.truncate(area.height.into());
+    lines.truncate(rows);
     lines
 }

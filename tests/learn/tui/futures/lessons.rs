@@ -49,6 +49,10 @@ fn branches_of_a_lesson_save_the_same_run() {
         finish_work(&mut player);
         press(&mut player, KeyCode::Enter);
         assert_eq!(player.current_stage(), Stage::Watch, "{name}");
+        while player.model.playing {
+            player.update(Msg::Tick(Dur::ms(100)));
+            finish_work(&mut player);
+        }
         type_in(&mut player, "go 11");
         press(&mut player, KeyCode::Enter);
         assert_eq!(player.now(), Dur::secs(11));
