@@ -9,7 +9,6 @@ use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Style};
 use ratatui::text::{Line, Span};
 
-use super::words::{Localized, localized};
 pub use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::Tone;
 
@@ -66,17 +65,6 @@ impl Palette {
             Palette::OkabeIto => "okabe-ito",
             Palette::Brightness => "brightness",
             Palette::Plain => "plain",
-        }
-    }
-
-    /// Returns a user-facing description of the palette.
-    pub fn what(self) -> Localized {
-        match self {
-            Palette::OkabeIto => localized("colours: Okabe-Ito", "颜色：Okabe-Ito"),
-            Palette::Brightness => {
-                localized("colours: only brightness and glyphs", "颜色：只用明暗和字形，不用色相")
-            }
-            Palette::Plain => localized("colours: none", "颜色：无"),
         }
     }
 

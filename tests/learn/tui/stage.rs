@@ -81,7 +81,7 @@ fn assert_shows(model: &Model, text: &str) {
 fn number_before(model: &Model, text: &str) -> u64 {
     let row = rows(&draw(model)).swap_remove(place(model, text).row);
     let before = row.split(text).next().unwrap_or_default();
-    before.split_whitespace().last().and_then(|n| n.parse().ok()).expect("a number")
+    before.rsplit([' ', '▏']).next().and_then(|n| n.parse().ok()).expect("a number")
 }
 
 #[test]
@@ -488,7 +488,8 @@ fn names_what_is_wrong_although_writes_succeed() {
 fn counts_stale_reads() {
     let mut model = built_in("stale-reads");
     go(&mut model, 25_000);
-    assert!(number_before(&model, " of the last ") > 0);
+    assert!(number_before(&model, " stale") > 0);
+    assert_shows(&model, "reads have returned an outdated value");
 }
 
 #[test]
@@ -502,9 +503,9 @@ fn a_narration_ends_when_the_state_changes() {
         &model,
         "Lost: 161 acknowledged writes, 111 of them because a master was replaced",
     );
-    assert_shows(&model, "▼ 154 acknowledged, but lost");
-    assert_shows(&model, "all writes fail");
-    assert_eq!(screen(&model).matches("TAKEOVER ─").count(), 1, "{}", screen(&model));
+    assert_shows(&model, "154 lost");
+    assert_shows(&model, " fail so far");
+    assert_shows(&model, "n4 replaced n1 by TAKEOVER");
 }
 
 #[test]

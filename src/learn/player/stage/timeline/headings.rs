@@ -1,7 +1,7 @@
 //! The words above the lanes of a failover: its title, and the names and rules of its phases.
 
 use super::parts::{columns, first_fitting};
-use super::story::{Attempt, Step, StepKind, Story};
+use super::story::{Attempt, NOTICEABLE, Step, StepKind, Story};
 use super::{PhaseColumn, WIDE};
 use crate::learn::player::failovers;
 use crate::learn::player::ink::Ink;
@@ -65,15 +65,22 @@ impl Scene<'_> {
             Dur::ZERO => short.clone(),
             _ => tr!(lang, "{short} in {}", "{short}，用时 {}", about(length)),
         };
+        let has_any_outage = self
+            .account
+            .outages
+            .iter()
+            .any(|it| it.span.to >= began && it.span.from <= promotion.at);
         let outage = match story.outage {
-            None => tr!(lang, "no outage", "没有中断"),
-            Some(outage) if outage.length().0.abs_diff(length.0) < MIN_OUTAGE.0 => {
-                return vec![timed, short];
-            }
-            Some(outage) if outage.is_over => {
+            None if !has_any_outage => tr!(lang, "no outage", "没有中断"),
+            Some(outage)
+                if outage.is_over && outage.length().0.abs_diff(length.0) >= MIN_OUTAGE.0 =>
+            {
                 tr!(lang, "outage {}", "中断 {}", about(outage.length()))
             }
-            Some(_) => tr!(lang, "still down", "仍不可用"),
+            Some(outage) if !outage.is_over && self.now() >= promotion.at + NOTICEABLE => {
+                tr!(lang, "still down", "仍不可用")
+            }
+            _ => return vec![timed, short],
         };
         vec![tr!(lang, "{timed}; {outage}", "{timed}；{outage}"), timed, short]
     }
@@ -81,7 +88,7 @@ impl Scene<'_> {
     /// Returns for how long the clients have been looking for the new master, while they are.
     pub(super) fn search_phrase(&self, story: &Story) -> Option<Phrase> {
         let step = story.first_write.filter(|step| !step.is_over_at(self.now()))?;
-        let time = brief(step.length_at(self.now())?);
+        let time = brief(step.length_at(self.now()).filter(|length| *length >= NOTICEABLE)?);
         let name = Phase::FirstWrite.name().get(self.lang);
         Some(Phrase::new(format!("{name} {time}…"), Ink::Warn))
     }

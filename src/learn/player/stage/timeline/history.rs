@@ -260,7 +260,11 @@ impl<'a> NodeReader<'a> {
             Input::Stance(stance) => self.read_stance(stance),
             Input::Network(network) => self.network = Some(network),
             Input::Mark(activity) if self.is_involved => self.read_mark(activity),
-            Input::Wiped => self.next_start = Some(Start::Empty),
+            Input::Wiped => {
+                self.next_start = Some(Start::Empty);
+                // It will take over opinions from gossip, and no event shows that.
+                self.opinion = Some(Activity::Running);
+            }
             Input::Replaced(is_replaced) => self.is_replaced = is_replaced && self.master.is_none(),
             Input::Victim(state) => self.victim = Some(state),
             Input::Opinion(opinion) => self.opinion = opinion,

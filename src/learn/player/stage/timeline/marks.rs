@@ -157,22 +157,17 @@ impl EventReader<'_, '_> {
         })
     }
 
-    /// A sentinel that hears from the master again first clears SDOWN, and then ODOWN.
+    /// A sentinel that hears from the master again clears SDOWN, and then ODOWN in the same instant.
     fn still_suspects(&self) -> bool {
-        let suspected = self.last_time(self.host, Activity::Suspects(self.victim));
-        self.last_time(self.host, Activity::Hears(self.victim)) < suspected
+        self.last_time(self.host, Activity::Hears(self.victim)) != Some(self.event.at)
     }
 
     /// Without a command, a sentinel starts a failover only after its ODOWN.
     fn is_commanded(&self) -> bool {
-        let mut opinions = self.story.marks.iter().rev().filter(|mark| mark.host == self.host);
-        let latest = opinions.find(|mark| {
-            matches!(
-                mark.activity,
-                Activity::Hears(_) | Activity::Suspects(_) | Activity::Condemns(_)
-            )
-        });
-        latest.is_none_or(|mark| mark.activity != Activity::Condemns(self.victim))
+        let mut opinions = self.scene.lanes.lanes[self.victim].opinions.iter();
+        let latest =
+            opinions.rfind(|(at, holder, _)| *at <= self.event.at && *holder == self.event.host);
+        !matches!(latest, Some((_, _, Some(true))))
     }
 
     fn sentinel_with_id(&self, id: &str) -> Option<usize> {

@@ -232,20 +232,10 @@ impl Scene<'_> {
         let mut forms = Vec::new();
         if !names.is_empty() {
             forms.push(tr!(lang, "cut off from {names}", "与 {names} 断开"));
+        } else if !peers.are_most {
+            forms.push(tr!(lang, "cut off from some", "与部分节点断开"));
         }
-        if peers.are_most {
-            forms.push(tr!(lang, "cut off", "被隔离"));
-        } else if names.is_empty() {
-            forms.extend([
-                tr!(lang, "cut off from some", "与部分节点断开"),
-                tr!(lang, "cut", "断开"),
-            ]);
-        } else {
-            forms.extend([
-                tr!(lang, "cut from {names}", "与 {names} 断开"),
-                tr!(lang, "cut", "断开"),
-            ]);
-        }
+        forms.push(tr!(lang, "cut off", "被隔离"));
         if is_one_way {
             forms.insert(0, tr!(lang, "{}, one-way", "{}（单向）", forms[0]));
         }

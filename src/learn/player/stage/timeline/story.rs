@@ -9,7 +9,7 @@ use crate::learn::player::failovers::{drawn_phases, outage_of};
 use crate::learn::player::stage::pace::FIRST_WRITE_FORESEEN;
 use crate::learn::player::stage::{Cue, Scene, successor};
 use engine::base::{Dur, Id, SimTime};
-use engine::service::{MIN_OUTAGE, Span};
+use engine::service::Span;
 use engine::trace::HostId;
 use engine::trace::phase::{Milestones, Phase};
 use engine::world::probe::lanes::LaneFailover;
@@ -19,6 +19,8 @@ const CLUSTER_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 const SENTINEL_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::Votes, Phase::Promotion];
+/// If clients wait for less than this after the promotion, only their lane shows it.
+pub(super) const NOTICEABLE: Dur = Dur::secs(1);
 /// A sentinel goes on with a failover until it hears of the promotion. It is followed for this long.
 const SENTINEL_NEWS_TIME: Dur = Dur::secs(5);
 
@@ -260,7 +262,7 @@ impl Scene<'_> {
         let mut served = promotion.at;
         if let Some(outage) = story.outage {
             served = served.max(outage.to);
-            if served >= promotion.at + MIN_OUTAGE {
+            if served >= promotion.at + NOTICEABLE {
                 let to = outage.is_over.then_some(served);
                 story.steps.push(Step { kind: StepKind::StillDown, from: Some(promotion.at), to });
             }

@@ -155,10 +155,10 @@ impl Truth<'_> {
 
     fn opinion_of(&self, other: HostId) -> Opinion {
         let Some(view) = &self.sentinel else { return self.world.opinion(self.host, other) };
-        let mut masters = view.groups.iter().map(|group| &group.master);
-        match masters.find(|master| self.world.host(&master.name) == Some(other)) {
-            Some(master) if master.o_down => Opinion::Failed,
-            Some(master) if master.s_down => Opinion::Suspected,
+        let mut servers = view.groups.iter().flat_map(|it| it.replicas.iter().chain([&it.master]));
+        match servers.find(|server| self.world.host(&server.name) == Some(other)) {
+            Some(server) if server.o_down => Opinion::Failed,
+            Some(server) if server.s_down => Opinion::Suspected,
             Some(_) => Opinion::Fine,
             None => Opinion::Unknown,
         }
