@@ -9,8 +9,7 @@ use crate::learn::player::path::Card;
 use crate::learn::player::run_bar::RunBar;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{
-    Cue, FigureRoom, Guide, ListFigure, Pace, PacketChoice, Scene, Situation, Span, StageFrame,
-    StageTable,
+    Cue, FigureRoom, Guide, ListFigure, Pace, Scene, Situation, Span, StageFrame, StageTable,
 };
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Dur, Lang, SimTime};
@@ -30,7 +29,6 @@ pub(super) struct ViewOptions {
     pub observer: Option<usize>,
     /// The speed that the reader has chosen instead of the automatic one.
     pub speed: Option<Speed>,
-    pub packet: Option<PacketChoice>,
     pub room: FigureRoom,
     /// See [`Cue::failover`].
     pub failover: Option<usize>,
@@ -53,7 +51,6 @@ impl ViewOptions {
             eyes: self.observer,
             is_lesson: card.is_some(),
             selected: self.selected.unwrap_or(lesson.selected),
-            packet: self.packet,
             room: self.room,
             failover: self.failover,
             stopped_for: self.stopped_for,

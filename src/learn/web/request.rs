@@ -71,7 +71,6 @@ impl Session {
             selected: host_index(&request["node"], nodes)?,
             speed: speed(&request["speed"]),
             stopped_for: Dur::ms(request["stoppedFor"].as_u64().unwrap_or(0)),
-            packet: serde_json::from_value(request["packet"].clone()).ok(),
             room: serde_json::from_value(request["room"].clone()).unwrap_or_default(),
             failover: request["failover"].as_u64().map(|index| index as usize),
             figure: serde_json::from_value(request["figure"].clone()).ok(),

@@ -587,9 +587,8 @@ step("a click opens a packet, and reduced motion hides those that move", async (
   const page = await visit(address, { reducedMotion: "reduce" });
   assert.equal(await page.locator("#mesh path").count(), 5);
   await clickOn(page, page.locator(".packet .target").last());
-  assert.match(await text(page, ".figure.lit"), /P[IO]NG n\d → n\d[^]*gossip\s+n\d is fine/);
+  assert.match(await text(page, "body"), /n\d to n\d [^]*Gossip: n\d is fine/);
   await page.locator("#play").click();
-  await page.locator(".figure.lit").waitFor({ state: "detached" });
   await page.waitForFunction(() => view.frame.stage.packets.length > 0);
   assert.equal(await page.locator(".packet:visible").count(), 0);
   await page.close();

@@ -1,6 +1,6 @@
 //! Links and messages between hosts.
 
-use super::packet::packet_arrow;
+use super::list::packet_arrow;
 use super::subject::Subject;
 use super::timeline::Message;
 use super::timers::{fill, is_worrying};
@@ -46,7 +46,7 @@ impl Scene<'_> {
                 arrows.extend(self.sentinel_messages(cue));
             }
         }
-        for arrow in self.picked_arrow(cue).into_iter().chain(self.pointed_arrows(cue, &arrows)) {
+        for arrow in self.listed_arrow(cue).into_iter().chain(self.pointed_arrows(cue, &arrows)) {
             arrows.retain(|other| !other.leads(arrow.from, arrow.to));
             arrows.push(arrow);
         }

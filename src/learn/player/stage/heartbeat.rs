@@ -5,8 +5,9 @@
 
 use std::ops::Range;
 
+use super::list::packet_id;
 use super::timers::fill;
-use super::{Cue, MeshLink, PacketChoice, Scene, ShownPacket};
+use super::{Cue, MeshLink, Scene, ShownPacket};
 use engine::base::{Dur, Id, SimTime};
 use engine::redis::Message;
 use engine::redis::bus::packet::Kind;
@@ -49,7 +50,10 @@ impl Scene<'_> {
             let has_link = links.iter().any(|it| [(from, to), (to, from)].contains(&(it.a, it.b)));
             if has_link && packet.arrives.is_some() && shown.contains(&now) {
                 packets.push(ShownPacket {
-                    choice: PacketChoice { from, to, sent: packet.sent.0 },
+                    from,
+                    to,
+                    sent: packet.sent.0,
+                    row: packet_id(packet) as usize,
                     label: kind.name().to_uppercase(),
                     way: fill(now.since(shown.start), shown.end.since(shown.start)),
                 });

@@ -35,7 +35,6 @@ mod lens;
 mod list;
 mod map;
 mod pace;
-mod packet;
 mod parts;
 mod seating;
 mod sentinels;
@@ -105,8 +104,6 @@ pub(crate) struct Cue {
     /// In a lesson, pointers take the place of the selection.
     pub is_lesson: bool,
     pub selected: usize,
-    /// The packet that the viewer has picked to read.
-    pub packet: Option<PacketChoice>,
     pub figure: MainFigure,
     /// The id of the selected row of a list. Without one, the list selects a row itself.
     pub row: Option<usize>,

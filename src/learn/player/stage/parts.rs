@@ -4,7 +4,7 @@
 //! `lit` means that the current text points at the part. Hosts are numbered as in the plan: nodes,
 //! then clients, then the operator's redis-cli.
 
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Serialize, Serializer};
 
 use super::{ListFigure, TimeFigure};
 use crate::learn::player::ink::Ink;
@@ -229,19 +229,15 @@ pub(crate) struct MeshLink {
 /// A heartbeat on its way. It lies beneath all other parts.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct ShownPacket {
-    pub choice: PacketChoice,
-    /// `PING`, `PONG` or `MEET`.
-    pub label: String,
-    pub way: u32,
-}
-
-/// Names the latest packet that one host had sent to another by some time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PacketChoice {
     pub from: usize,
     pub to: usize,
     /// In microseconds since the run began.
     pub sent: u64,
+    /// Its id in the list of packets.
+    pub row: usize,
+    /// `PING`, `PONG` or `MEET`.
+    pub label: String,
+    pub way: u32,
 }
 
 /// A link or a message between two hosts.

@@ -29,8 +29,7 @@ impl Scene<'_> {
                         | Pointer::Phase(_)
                 )
             });
-        let transcript =
-            if cue.packet.is_some() { Vec::new() } else { self.transcript(cue, has_figure) };
+        let transcript = self.transcript(cue, has_figure);
         let has_list = cue.figure != MainFigure::Failover;
         let is_open = cue.pointers.is_empty() && figures.is_empty() && !has_list;
         if is_open && transcript.is_empty() {
@@ -38,10 +37,9 @@ impl Scene<'_> {
         } else if is_open && !cue.is_lesson && self.is_write_latest() {
             figures.extend(self.write_figure());
         }
-        let shows_links = cue.packet.is_some() || cue.eyes.is_some();
         let links_of = match cue.heartbeat() {
             Some(name) => self.host_named(name),
-            None if shows_links => self.watcher(cue),
+            None if cue.eyes.is_some() => self.watcher(cue),
             None => None,
         };
         Subject { figures, transcript, links_of }
@@ -51,7 +49,6 @@ impl Scene<'_> {
     pub(super) fn add_main_figure(&self, stage: &mut StageFrame, cue: &Cue) {
         stage.list = self.list_figure(cue);
         if stage.list.is_some() {
-            stage.arrows.extend(self.listed_arrow(cue));
             return;
         }
         let is_about_time = cue.has(&Pointer::Writes) || cue.pointers.iter().any(is_about_failover);
@@ -68,9 +65,6 @@ impl Scene<'_> {
     }
 
     fn named_figures(&self, cue: &Cue) -> Vec<Figure> {
-        if let Some(packet) = self.picked_figure(cue) {
-            return vec![Figure { lit: true, ..packet }];
-        }
         let mut figures = Vec::new();
         for pointer in &cue.pointers {
             figures.extend(match pointer {

@@ -247,7 +247,6 @@ impl LessonPlayer {
 
     /// Passes an input to the path.
     fn press(&mut self, input: LessonInput) {
-        self.model.pick_packet(None);
         let before = self.path.clock();
         let stays = matches!(input, LessonInput::Highlight(_) | LessonInput::Type(_));
         let now = self.now();

@@ -23,7 +23,6 @@ impl Model {
         }
         // The hosts after the nodes have new numbers.
         self.look_through(None);
-        self.pick_packet(None);
         self.drop_advice();
         Ok(Some(first.greeting(&plan, self.lang)))
     }

@@ -8,7 +8,6 @@ use crate::learn::tui::keys::{self, Action};
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
         self.derived.invalidate();
-        self.pick_packet(None);
         if self.is_comparing() && self.overlay.is_none() {
             self.comparison_key(key);
             return;

@@ -4,8 +4,9 @@ use ratatui::layout::Position;
 
 use super::{Model, REAL_TIME, time::SeekGoal};
 use crate::learn::player::speed::Speed;
-use crate::learn::player::stage::{self, Cue, FigureRoom, Pace, PacketChoice, Scene, StageFrame};
+use crate::learn::player::stage::{self, Cue, FigureRoom, Pace, Scene, StageFrame};
 use crate::learn::player::{landmarks::is_landmark, path};
+use crate::scenario::lesson::main_figure::MainFigure;
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
 
@@ -29,8 +30,6 @@ pub(super) struct StagePicture {
     foresight: Option<SimTime>,
     /// The failover that the user has chosen, and how many there were to choose from.
     choice: Option<(usize, usize)>,
-    /// The packet that the user reads, until the next key or click.
-    packet: Option<PacketChoice>,
 }
 
 impl Default for StagePicture {
@@ -42,7 +41,6 @@ impl Default for StagePicture {
             pace: None,
             foresight: None,
             choice: None,
-            packet: None,
         }
     }
 }
@@ -53,17 +51,12 @@ impl Model {
         self.card_rows = rows;
     }
 
-    /// Opens a packet on the stage, or closes it.
-    pub(crate) fn pick_packet(&mut self, packet: Option<PacketChoice>) {
-        self.picture.packet = packet;
-    }
-
-    /// Pauses and opens the packet at a position, if there is one. Returns whether there is.
+    /// Opens the packet at a position in the list of packets. Returns whether there is one.
     pub(crate) fn pick_packet_at(&mut self, at: Position) -> bool {
-        let packet = crate::learn::tui::stage::packet_at(self, at);
-        self.pick_packet(packet);
-        self.playing &= packet.is_none();
-        packet.is_some()
+        let Some(row) = crate::learn::tui::stage::packet_at(self, at) else { return false };
+        self.show_figure(MainFigure::Packets);
+        self.select_row(row);
+        true
     }
 
     pub(crate) fn scene(&self) -> Scene<'_> {
@@ -84,7 +77,6 @@ impl Model {
             figure: self.figure(),
             row: self.selection.row,
             search: self.selection.search.clone(),
-            packet: self.picture.packet,
             failover: self.picture.choice.map(|(index, _)| index),
             room,
             ..self.cue.clone()

@@ -36,7 +36,7 @@ pub(super) use layout::{cast_end, run_bar_rows};
 use self::canvas::{MarkedLine, StageCanvas, columns, fitting, span_columns};
 use self::{layout::StageLayout, run_bar::Track, wires::Wires};
 use super::model::Model;
-use crate::learn::player::stage::{PacketChoice, StageFrame};
+use crate::learn::player::stage::StageFrame;
 use crate::scenario::lesson::main_figure::MainFigure;
 use engine::base::Dur;
 
@@ -109,8 +109,8 @@ pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
     (host < host_count(m)).then_some(host)
 }
 
-/// Returns the packet that is drawn at a position.
-pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
+/// Returns the id of the packet that is drawn at a position.
+pub(super) fn packet_at(m: &Model, at: Position) -> Option<usize> {
     let (stage, layout) = lay_out(m, m.area());
     Wires::new(&stage, &layout.cast?).packet_at(&stage, at)
 }

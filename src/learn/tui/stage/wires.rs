@@ -8,7 +8,7 @@ use ratatui::layout::{Margin, Position, Rect};
 use super::cast::{Cast, title_text};
 use super::route::{Board, Ground, ink};
 use super::{StageCanvas, card, columns, wall};
-use crate::learn::player::stage::{Arrow, ArrowKind, PacketChoice, ShownPacket, StageFrame};
+use crate::learn::player::stage::{Arrow, ArrowKind, ShownPacket, StageFrame};
 use crate::learn::tui::theme::Ink;
 
 pub(super) struct Wires {
@@ -102,7 +102,7 @@ impl Wires {
     fn place_packets<'s>(&self, stage: &'s StageFrame) -> Vec<(&'s ShownPacket, String, Rect)> {
         let mut placed: Vec<(&ShownPacket, String, Rect)> = Vec::new();
         for packet in &stage.packets {
-            let Some(cells) = self.link_between(packet.choice.from, packet.choice.to) else {
+            let Some(cells) = self.link_between(packet.from, packet.to) else {
                 continue;
             };
             let at = super::route::cell_at(&cells, packet.way);
@@ -127,14 +127,11 @@ impl Wires {
     }
 
     /// Returns the packet that is drawn at a position, or else right beside it.
-    pub fn packet_at(&self, stage: &StageFrame, at: Position) -> Option<PacketChoice> {
+    pub fn packet_at(&self, stage: &StageFrame, at: Position) -> Option<usize> {
         let distance = |area: Rect| at.x.abs_diff(at.x.clamp(area.x, area.right() - 1));
         let mut placed = self.place_packets(stage);
         placed.retain(|&(.., area)| area.y == at.y && distance(area) <= 1);
-        placed
-            .into_iter()
-            .min_by_key(|&(.., area)| distance(area))
-            .map(|(packet, ..)| packet.choice)
+        placed.into_iter().min_by_key(|&(.., area)| distance(area)).map(|(packet, ..)| packet.row)
     }
 }
 

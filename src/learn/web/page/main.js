@@ -286,7 +286,6 @@ speedChoice.onchange = () => {
   view.speed = SPEEDS[speedChoice.selectedIndex - 1] ?? null;
   loadFrame();
 };
-$("scene").onpointerdown = () => view.packet && pickPacket(null);
 inside($("note"), "button").onclick = () => note("");
 prefersDark.addEventListener("change", redraw);
 new ResizeObserver(redraw).observe($("stage"));

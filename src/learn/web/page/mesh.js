@@ -21,11 +21,11 @@ function wireBetween(a, b, { boxes, gap }) {
   return wire;
 }
 
-/** Pauses and opens a packet, or closes the open one. @param {PacketChoice | null} packet */
-async function pickPacket(packet) {
+/** Pauses and opens a packet in the list of packets. @param {number} row */
+async function pickPacket(row) {
   if (!view.canRun || !(view.live || (await startEngine()))) return;
-  if (packet) play(false);
-  view.packet = packet;
+  play(false);
+  Object.assign(view, { figure: "packets", row, search: "" });
   loadFrame();
 }
 
@@ -33,9 +33,9 @@ async function pickPacket(packet) {
  * Returns a dot. It has a label if that finds room beside those in `taken`.
  * @param {Packet} packet @param {Seating} seating @param {Area[]} taken
  */
-function packetShape({ choice, label, way }, seating, taken) {
-  const wire = wireBetween(choice.from, choice.to, seating);
-  const { x, y } = pointAt(wire, choice.from < choice.to ? way / WHOLE : 1 - way / WHOLE);
+function packetShape({ from, to, row, label, way }, seating, taken) {
+  const wire = wireBetween(from, to, seating);
+  const { x, y } = pointAt(wire, from < to ? way / WHOLE : 1 - way / WHOLE);
   const className = `packet ${label.toLowerCase()}`;
   const packet = shape("g", { class: className, transform: `translate(${x} ${y})` });
   packet.append(shape("circle", { class: "target", r: 11 }), shape("circle", { r: 3.5 }));
@@ -47,7 +47,7 @@ function packetShape({ choice, label, way }, seating, taken) {
   // A packet is replaced in every frame, so it would miss a click.
   packet.onpointerdown = (event) => {
     event.stopPropagation();
-    pickPacket(choice);
+    pickPacket(row);
   };
   return packet;
 }

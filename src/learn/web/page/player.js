@@ -37,8 +37,6 @@ const view = {
   as: -1,
   /** The selected node, or -1. */
   node: -1,
-  /** The packet that the reader has opened, until time moves. */
-  packet: /** @type {PacketChoice | null} */ (null),
   /** The failover that the reader has chosen, and how many there were to choose from. */
   failover: /** @type {[number, number] | null} */ (null),
   /** The figure under the cards. In a list, a `row` of null follows the run. */
@@ -99,7 +97,7 @@ const isFree = () => !view.info.teaches || view.frame.card?.has_console === true
 /** Returns whether a lesson rests at a stop that is about the heartbeat. */
 function repeatsHeartbeat() {
   if (view.comparison) return false;
-  if (view.playing || view.packet || matchMedia("(prefers-reduced-motion)").matches) return false;
+  if (view.playing || view.row !== null || matchMedia("(prefers-reduced-motion)").matches) return false;
   return view.frame?.stage.mesh.some((link) => link.lit);
 }
 
@@ -214,10 +212,10 @@ function loadFrame(since) {
   const t = Math.floor(view.t);
   const wasPaced = Boolean(view.frame?.pace);
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
-  const { speed, packet, room, figure, row, search } = view;
+  const { speed, room, figure, row, search } = view;
   const failover = view.failover?.[0];
   const stoppedFor = repeatsHeartbeat() ? Math.floor(begin) : 0;
-  const choices = { node, as, packet, failover, figure, row, search };
+  const choices = { node, as, failover, figure, row, search };
   view.frame = ask({ do: "see", t, since, speed, room, stoppedFor, ...choices });
   // The frame of a recording is usually a little earlier than the present.
   const hasStopped = view.live ? view.frame.t < t : view.frame.pace && !wasPaced;
@@ -288,7 +286,7 @@ function setFigureRoom(room) {
 
 /** @param {Micros} t */
 function seek(t) {
-  view.packet = view.row = null;
+  view.row = null;
   view.t = clamp(Math.round(t), 0, endOfRun());
   reach(t + LOOK_AHEAD);
   // The work may have found a later end.
@@ -309,7 +307,6 @@ function play(on) {
   if (view.playing === on) return;
   view.playing = on;
   advance.at = performance.now();
-  view.packet = null;
   if (on) view.row = null;
   redraw();
 }
@@ -372,7 +369,7 @@ async function perform(line) {
   if (answer.error) return note(answer.error, true);
   note(answer.added?.note ?? "");
   // Links need the scenario with the new node, and the hosts after it have new numbers.
-  if (answer.added) Object.assign(view, { text: answer.added.text, as: -1, packet: null });
+  if (answer.added) Object.assign(view, { text: answer.added.text, as: -1 });
   printText(answer.print ?? "");
   if (answer.select != null) select(answer.select);
   if (answer.info) continueFrom(answer.info);

@@ -13,7 +13,7 @@ interface Requests {
   info: [{}, Info];
   work: [{ events: number }, Work];
   /** With `since`, the frame may be earlier than `t`, where a command begins a failover or a question is asked. */
-  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; room: FigureRoom | null; failover?: number; stoppedFor?: number; figure: string; row: number | null; search: string }, Frame];
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; room: FigureRoom | null; failover?: number; stoppedFor?: number; figure: string; row: number | null; search: string }, Frame];
   /** The next moment that matters, or the previous one. */
   moment: [{ t: Micros; isBack: boolean }, Micros];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
@@ -273,8 +273,7 @@ interface Table {
 }
 interface Group { hosts: number[]; sign: string; ink: Ink; state: Phrase | null }
 
-interface PacketChoice { from: number; to: number; sent: number }
-interface Packet { choice: PacketChoice; label: string; way: number }
+interface Packet { from: number; to: number; row: number; label: string; way: number }
 
 interface Arrow {
   from: number;

@@ -99,7 +99,7 @@ impl Traffic {
         // After the cut, TCP may send a packet again, long after the node has.
         let earliest = if t > CUT_AT { self.formed } else { SimTime(now.0 - MAX_PACKET_AGE.0) };
         let kind = label_of(packet).to_lowercase();
-        assert!(self.contains(&packet["choice"], &[&kind], earliest..=now), "{packet} at {t}");
+        assert!(self.contains(&packet, &[&kind], earliest..=now), "{packet} at {t}");
     }
 
     fn assert_has_carrier(&self, arrow: &Value, t: Dur) {
@@ -172,14 +172,13 @@ fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
     for t in moments() {
         packets.extend(packets_at(&mut session, t));
     }
-    packets.sort_by_key(|packet| packet["choice"]["sent"].as_u64());
+    packets.sort_by_key(|packet| packet["sent"].as_u64());
     assert!(packets.len() > 200, "{}", packets.len());
     let mut world = unwatched(&session);
     for packet in packets {
-        let choice = &packet["choice"];
-        let ends = [host(&choice["from"]), host(&choice["to"])];
+        let ends = [host(&packet["from"]), host(&packet["to"])];
         let [sentinel, peer] = if packet["label"] == "PING" { ends } else { [ends[1], ends[0]] };
-        world.run_until(SimTime(choice["sent"].as_u64().expect("a time")) + Dur::ms(20));
+        world.run_until(SimTime(packet["sent"].as_u64().expect("a time")) + Dur::ms(20));
         let silence = world.silence(sentinel, peer).expect("it watches its peer");
         assert!(silence.passed <= Dur::ms(20), "{packet}: {silence:?}");
     }
@@ -231,9 +230,10 @@ fn watching_changes_no_digest() {
         let mut session = open(name);
         finish(&mut session);
         for t in [Dur::secs(9), Dur::secs(3), Dur::secs(11)] {
-            let packet = packets_at(&mut session, t)[0]["choice"].take();
-            let opened = ask(&mut session, json!({"do": "see", "t": t.0, "packet": packet}));
-            assert!(opened["stage"]["figures"][0].to_string().contains(" → "), "{name} at {t}");
+            let row = packets_at(&mut session, t)[0]["row"].take();
+            let opened =
+                ask(&mut session, json!({"do": "see", "t": t.0, "figure": "packets", "row": row}));
+            assert_eq!(opened["stage"]["list"]["selected"], row, "{name} at {t}");
         }
         let watched = session.branch().current_timeline().world();
         let mut world = unwatched(&session);

@@ -14,6 +14,7 @@ mod parts;
 mod sentences;
 
 pub(crate) use index::EventCache;
+pub(super) use packets::{packet_arrow, packet_id};
 pub(crate) use parts::{Cell, ListFigure, ListRow, Thread};
 
 use super::{Cue, Scene, Span};

@@ -5,12 +5,12 @@ use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
 use crate::learn::player::{ink::Ink, text::about, words};
 use crate::support::report::{grouped, wrap::width};
 use engine::base::{Dur, Id, Localized, localized, tr};
-use engine::redis::bus::{Bus, packet::Kind};
+use engine::redis::bus::Bus;
 use engine::redis::repl::{LinkState, replid_text};
 use engine::redis::server::Server;
-use engine::trace::{HostId, text::cannot_said};
+use engine::trace::HostId;
 use engine::world::probe::sentinels::{GroupView, WatchedView};
-use engine::world::probe::view::{NodeView, Opinion, Process};
+use engine::world::probe::view::Process;
 
 /// The columns of the screen for a topic's name, and around its facts.
 const TOPIC_COLUMNS: usize = 17;
@@ -72,11 +72,9 @@ impl Scene<'_> {
         if let Some(bus) = self.world.bus(host) {
             let monitor = self.health_rows(node).into_iter().flat_map(|row| row.text).collect();
             topics.extend([
-                topic(localized("election", "选举"), self.election_facts(node, bus)),
                 topic(localized("cluster", "集群"), self.cluster_facts(bus)),
                 topic(localized("epochs", "纪元"), epoch_facts(bus)),
                 topic(localized("monitors see", "监控看到"), monitor),
-                topic(localized("sent/received", "发出/收到"), packet_facts(bus)),
             ]);
         }
         for view in self.world.sentinel_views().iter().filter(|view| view.host == host) {
@@ -116,9 +114,6 @@ impl Scene<'_> {
         ] {
             facts.extend(place.as_ref().map(|place| fact(format!("{} {place}", name.get(lang)))));
         }
-        if process.runs() {
-            facts.push(fact(format!("pid {}", host.pid)));
-        }
         if host.boots > 1 {
             facts.push(fact(tr!(lang, "started {} times", "启动过 {} 次", host.boots)));
         }
@@ -146,10 +141,6 @@ impl Scene<'_> {
                 about(most)
             ));
         }
-        let NodeView { opinion, doubts, .. } = *self.node(node);
-        if matches!(opinion, Opinion::Suspected | Opinion::Failed) {
-            texts.push(tr!(lang, "suspected by {doubts}", "被 {doubts} 个节点怀疑"));
-        }
         let skew = self.clock_ms(node) - ((self.world.plan.epoch_us + self.now().0) / 1000) as i64;
         if skew != 0 {
             texts.push(tr!(lang, "clock off by {skew:+} ms", "时钟偏差 {skew:+} ms"));
@@ -159,9 +150,6 @@ impl Scene<'_> {
         }
         if host.slow_disk > Dur::ZERO {
             texts.push(tr!(lang, "fsync takes {} longer", "fsync 多用 {}", about(host.slow_disk)));
-        }
-        if self.node(node).process != Process::Up && !host.inbox.is_empty() {
-            texts.push(tr!(lang, "waiting inputs: {}", "{} 个输入等待处理", host.inbox.len()));
         }
         texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
     }
@@ -214,9 +202,6 @@ impl Scene<'_> {
             fact(tr!(lang, "keys: {}, {size}", "{} 个键，{size}", grouped(keys))),
             fact(tr!(lang, "connections: {}", "{} 个连接", server.sessions.clients.len())),
         ];
-        if server.loading {
-            facts.push(Span::new(tr!(lang, "loading", "正在加载"), Ink::Warn));
-        }
         let until = server.sessions.paused_until.unwrap_or(0);
         if let left @ 1.. = until.saturating_sub(self.clock_ms(node) as u64) {
             let left = about(Dur::ms(left));
@@ -228,28 +213,6 @@ impl Scene<'_> {
         facts
     }
 
-    fn election_facts(&self, node: usize, bus: &Bus) -> Vec<Span> {
-        let lang = self.lang;
-        let left = |ms: u64| about(Dur::ms(ms.saturating_sub(self.clock_ms(node) as u64)));
-        let mut texts = Vec::new();
-        if let Some(candidacy) = self.candidacy(node) {
-            texts.push(self.candidacy_line(candidacy).forms.remove(0));
-            texts.push(tr!(lang, "rank {}", "排名 {}", bus.election.rank));
-        }
-        if let Some(why) = bus.election.cant.filter(|_| bus.me().is_replica()) {
-            texts.push(cannot_said(why).get(lang).into());
-        }
-        if let Some(end) = bus.manual.end {
-            texts.push(tr!(
-                lang,
-                "manual failover ends in {}",
-                "手动故障转移 {} 后超时",
-                left(end.ms())
-            ));
-        }
-        texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
-    }
-
     fn cluster_facts(&self, bus: &Bus) -> Vec<Span> {
         let lang = self.lang;
         let (state, ink) = if bus.state_ok { ("ok", Ink::Good) } else { ("fail", Ink::Bad) };
@@ -257,20 +220,6 @@ impl Scene<'_> {
             Span::new(format!("cluster_state:{state}"), ink),
             fact(tr!(lang, "slots: {}", "{} 个槽", grouped(bus.me().numslots))),
         ];
-        for (slot, target) in &bus.migrating_to {
-            let target = self.name_of_id(*target);
-            facts.push(Span::new(
-                tr!(lang, "slot {slot} migrates to {target}", "槽 {slot} 正迁往 {target}"),
-                Ink::Warn,
-            ));
-        }
-        for (slot, source) in &bus.importing_from {
-            let source = self.name_of_id(*source);
-            facts.push(Span::new(
-                tr!(lang, "imports slot {slot} from {source}", "正从 {source} 导入槽 {slot}"),
-                Ink::Warn,
-            ));
-        }
         let id = self.world.names.node_name(bus.me().id).to_string();
         facts.extend([
             fact(tr!(lang, "masters with slots: {}", "{} 个主节点有槽", bus.size)),
@@ -364,18 +313,6 @@ fn epoch_facts(bus: &Bus) -> Vec<Span> {
         fact(format!("currentEpoch {}", bus.current_epoch)),
         fact(format!("lastVoteEpoch {}", bus.last_vote_epoch)),
     ]
-}
-
-fn packet_facts(bus: &Bus) -> Vec<Span> {
-    let mut facts = Vec::new();
-    for kind in Kind::ALL {
-        let sent = bus.sent.packets(kind);
-        let received = bus.received.packets(kind);
-        if sent + received > 0 {
-            facts.push(fact(format!("{} {sent}/{received}", kind.name().to_uppercase())));
-        }
-    }
-    facts
 }
 
 /// Fills lines of `room` columns with facts.

@@ -4,15 +4,19 @@ use std::collections::BTreeSet;
 
 use super::{Cell, ListFigure, cell, plain};
 use crate::learn::player::ink::Ink;
+use crate::learn::player::stage::arrows::message;
 use crate::learn::player::stage::labels::shortened;
-use crate::learn::player::stage::packet::{packet_arrow, title};
-use crate::learn::player::stage::{Arrow, Cue, Scene, Span};
+use crate::learn::player::stage::{Arrow, Cue, Scene, Span, format_bytes};
+use crate::learn::player::text::about;
 use crate::scenario::lesson::main_figure::MainFigure;
 use crate::support::files::printable;
 use engine::base::{Id, tr};
 use engine::redis::Message;
+use engine::redis::bus::node::Flags;
 use engine::redis::bus::packet::{Body, Kind, Packet};
+use engine::trace::NodeId;
 use engine::world::probe::tap::Tapped;
+use engine::world::probe::view::Opinion;
 
 /// Spreads the ids of packets that were sent at the same time.
 const ID_SPREAD: u32 = 64;
@@ -45,8 +49,8 @@ impl<'a> Scene<'a> {
             None if !self.world.is_tapped() => {
                 let text = tr!(
                     self.lang,
-                    "A deployment of this size keeps no packets. The figure “node” counts them.",
-                    "这个规模的部署不保留报文。“节点”一图中有报文的计数。"
+                    "A deployment of this size keeps no packets.",
+                    "这个规模的部署不保留报文。"
                 );
                 cell(text, Ink::Faint)
             }
@@ -72,8 +76,7 @@ impl<'a> Scene<'a> {
         let mut ids = Vec::new();
         let mut taken = BTreeSet::new();
         for packet in self.world.tapped() {
-            // The page has only 32 bits for an id. They repeat after a minute.
-            let mut id = (packet.sent.0 as u32).wrapping_mul(ID_SPREAD);
+            let mut id = packet_id(packet);
             while !taken.insert(id) {
                 id = id.wrapping_add(1);
             }
@@ -166,5 +169,77 @@ impl<'a> Scene<'a> {
             tr!(self.lang, "{from} to {to} ({fate}): {says}", "{from} 发给 {to}（{fate}）：{says}"),
             Ink::Text,
         )
+    }
+
+    /// Returns the size of a packet, and how long it takes.
+    fn fate_of(&self, packet: &Tapped) -> String {
+        let size = format_bytes(packet.message.wire_len().into());
+        match packet.arrives {
+            Some(arrives) => {
+                let time = about(arrives.since(packet.sent));
+                tr!(self.lang, "{size}, takes {time}", "{size}，用时 {time}")
+            }
+            None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),
+        }
+    }
+
+    /// Says what the sender tells about itself.
+    fn header_of(&self, packet: &Packet) -> String {
+        if let Some(master) = packet.slaveof {
+            let master = self.name_of_id(master);
+            return tr!(self.lang, "I am a replica of {master}.", "我是 {master} 的从节点。");
+        }
+        let slots = self.world.names.slots(packet.slots).len();
+        let epoch = packet.config_epoch;
+        tr!(self.lang, "I own {slots} slots, epoch {epoch}.", "我负责 {slots} 个槽，纪元 {epoch}。")
+    }
+
+    /// Says what the sender tells about others, the failing ones first.
+    fn gossip_of(&self, packet: &Packet) -> Vec<Span> {
+        let mut spans = Vec::new();
+        let mut entries = Vec::from_iter(packet.gossip());
+        entries.sort_by_key(|entry| !entry.is_failing());
+        for entry in entries {
+            let opinion = match entry.flags {
+                flags if flags.contains(Flags::FAIL) => Opinion::Failed,
+                flags if flags.contains(Flags::PFAIL) => Opinion::Suspected,
+                _ => Opinion::Fine,
+            };
+            let node = self.name_of_id(entry.id);
+            let (verdict, ink) = self.verdict(opinion);
+            spans.push(Span::new(
+                tr!(self.lang, "{node} is {verdict}   ", "{node} {verdict}   "),
+                ink,
+            ));
+        }
+        if spans.is_empty() {
+            spans.push(Span::new(tr!(self.lang, "none", "没有"), Ink::Faint));
+        }
+        spans
+    }
+
+    pub(super) fn name_of_id(&self, id: NodeId) -> &str {
+        self.owner(id).map_or("?", |node| self.name(node))
+    }
+}
+
+/// The page has only 32 bits for an id, so ids repeat after a minute.
+pub(in crate::learn::player::stage) fn packet_id(packet: &Tapped) -> u32 {
+    (packet.sent.0 as u32).wrapping_mul(ID_SPREAD)
+}
+
+pub(in crate::learn::player::stage) fn packet_arrow(packet: &Tapped) -> Arrow {
+    let arrow =
+        message(packet.from.index(), packet.to.index(), title(&packet.message), Ink::Accent);
+    Arrow { broken: packet.arrives.is_none(), ..arrow }
+}
+
+/// Returns the type of a bus packet, or else the first word of a message.
+fn title(message: &Message) -> String {
+    match message {
+        Message::Bus(packet) => packet.kind.name().to_uppercase(),
+        Message::Request(words) => String::from_utf8_lossy(&words[0]).to_uppercase(),
+        Message::Reply(value) => value.as_str().unwrap_or_default().into(),
+        _ => String::new(),
     }
 }
