@@ -89,16 +89,6 @@ impl Scene<'_> {
         self.requests_between(client, SimTime(end.saturating_sub(WINDOW.0)), SimTime(end))
     }
 
-    /// Whether no write of a client has succeeded since the latest one failed.
-    pub(super) fn has_failed_last(&self, client: usize) -> bool {
-        let history = self.timeline.requests();
-        let index = client - self.node_count();
-        let now = history.sample_now(self.world, index).counts;
-        let earlier = history.samples_until(index, self.now()).iter().rev();
-        let mut since_last_ack = earlier.take_while(|sample| sample.counts.acked == now.acked);
-        since_last_ack.any(|sample| sample.counts.failed() < now.failed())
-    }
-
     fn describe_progress(&self, progress: ClientProgress) -> Phrase {
         match progress {
             ClientProgress::OnlyReads => {

@@ -136,7 +136,7 @@ impl Scene<'_> {
             |client: &usize| matches!(self.client_spec(*client), ClientSpec::Writer { .. });
         let client = self.client_hosts().filter(is_tied).find(|&client| {
             let recent = self.requests_between(client, self.ago(FAILURE_WINDOW), self.now());
-            recent.failed() > 0 && self.has_failed_last(client)
+            recent.failed() > 0 && recent.acked == 0
         })?;
         let node = self.name(*self.write_targets(client).first()?);
         let client = self.name(client);

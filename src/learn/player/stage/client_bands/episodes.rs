@@ -64,15 +64,19 @@ impl Scene<'_> {
             add_waits(&samples, window, &mut waits);
         }
         let waits = join_waits(waits);
+        let is_brief = |gap: TimeRange| gap.to <= gap.from + MAX_GAP;
+        let writes = join_harms(self.harmed_writes(clients, window, losses, cue), is_brief);
+        let ends_of_losses = ends_of_long_losses(&writes, window);
         let is_unbroken = |gap: TimeRange| {
             let covers = |from, to| from <= gap.from + AFTERGLOW && gap.to <= to + AFTERGLOW;
-            gap.to <= gap.from + MAX_GAP
+            let is_bridged = is_brief(gap)
                 || waits.iter().any(|wait| covers(wait.time.from, wait.time.to))
-                || self.totals.outages.iter().any(|outage| covers(outage.from, outage.to))
+                || self.totals.outages.iter().any(|outage| covers(outage.from, outage.to));
+            is_bridged && !ends_of_losses.iter().any(|end| (gap.from..gap.to).contains(end))
         };
         let mut harms = join_harms(failures, is_unbroken);
         let open_from = self.open_from(&harms, &waits, window);
-        harms.extend(self.harmed_writes(clients, window, losses, cue));
+        harms.extend(writes);
 
         let mut episodes = Vec::new();
         for (time, harm) in join_harms(harms, |_| false) {
@@ -158,6 +162,17 @@ impl Scene<'_> {
         }
         harms
     }
+}
+
+/// Failures that go on after these times get a band of their own, which shows that the loss is over.
+fn ends_of_long_losses(writes: &[HarmOverTime], window: TimeRange) -> Vec<SimTime> {
+    let mut ends = Vec::new();
+    for (time, harm) in writes {
+        if harm.lost > 0 && time.to > time.from + MIN_LENGTH && time.to + AFTERGLOW < window.to {
+            ends.push(time.to);
+        }
+    }
+    ends
 }
 
 fn add_failures(samples: &[ClientSample], failures: &mut Vec<HarmOverTime>) {

@@ -134,6 +134,14 @@ fn a_frozen_master_first_gives_no_reply_and_then_loses_writes() {
 }
 
 #[test]
+fn failures_that_outlast_a_loss_have_their_own_band() {
+    let mut player = Player::open("takeover-conflict");
+    go_and_judge(&mut player, 29_000);
+    let lane = player.lane("left");
+    assert!(lane[1].starts_with("154 lost") && lane[2].ends_with(" fail so far"), "{lane:?}");
+}
+
+#[test]
 fn a_scenario_about_reads_shows_reads() {
     let mut player = Player::open("stale-reads");
     go_and_judge(&mut player, 25_000);
