@@ -82,7 +82,7 @@ fn leads_sentinels_without_a_quorum_back_to_health() {
     user.open("sentinel/sandbox").wait(1.0);
     user.enter("kill n1 s1 s2");
     // The timeline says what is missing, and stays until the user asks.
-    user.until("Blocked: ").wait(30.0).sees_no("Left alone").sees("Type “advise”");
+    user.until("quorum: 1 of 2").wait(30.0).sees_no("Left alone").sees("Type “advise”");
     user.enter("advise").until("Left alone, it does not recover");
     let (typed, lost) = follow_plan(&mut user);
     assert_eq!(lost, 0);

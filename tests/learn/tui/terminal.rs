@@ -90,6 +90,16 @@ fn restores_the_terminal_however_the_player_ends() {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);
+        let drawn = wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("copy"));
+        assert!(drawn, "{how:?}: {}", text(&out));
+        if how == "TERM" {
+            let pid = child_of(script.id()).expect("the player runs");
+            assert!(
+                Command::new("kill").args(["-TERM", &pid]).status().expect("kill runs").success()
+            );
+        } else {
+            press(&mut script, how);
+        }
         let ended = wait_for_exit(&mut script);
         assert!(ended, "{how:?} does not end it");
         let screen = text(&out);
@@ -280,9 +290,6 @@ fn restores_the_terminal_after_a_panic() {
     let me = std::env::current_exe().expect("this program");
     let test = "learn::tui::terminal::panics_in_the_player --exact --ignored --nocapture";
     let mut script = on_terminal(&format!("env {CHILD}=1 {} {test}", me.display()), &out);
-    let drawn = wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("Hash slots"));
-    assert!(drawn, "{}", text(&out));
-    press(&mut script, "\u{18}");
     let ended = wait_for_exit(&mut script);
     let screen = text(&out);
     assert!(ended, "it does not end: {screen}");

@@ -53,7 +53,10 @@ fn survey(mut model: Model) -> Vec<String> {
     let has_sentinels = model.timeline().world().plan.has_sentinels();
     let mut found = Vec::new();
     for row in texts.iter().flat_map(|text| text.lines()) {
-        let mut words = cluster_words(row);
+        // A caption may say that a cluster is what the deployment lacks.
+        let lacks_cluster = row.contains("without sentinels or a cluster")
+            || row.replace(' ', "").contains("也不是集群");
+        let mut words = if lacks_cluster { Vec::new() } else { cluster_words(row) };
         // Sentinels number their elections with epochs too. The table of nodes leaves them out.
         if has_sentinels && !row.contains("role") && !row.contains("healthy") {
             words.retain(|word| !matches!(*word, "epoch" | "纪元"));
