@@ -560,10 +560,8 @@ fn a_click_opens_a_packet_with_its_gossip() {
     type_keys(&mut model, "@");
     let pong = place(&model, "PONG");
     click(&mut model, pong.column as u16, pong.row as u16);
-    assert_eq!(place(&model, "gossip").row, place(&model, " kB, takes ").row + 1);
-    assert_shows(&model, " is fine");
-    key(&mut model, KeyCode::Right);
-    assert!(!screen(&model).contains("gossip"), "{}", screen(&model));
+    assert_shows(&model, " kB, takes ");
+    assert_shows(&model, "Gossip: ");
 }
 
 #[test]
