@@ -469,7 +469,8 @@ step("the healthy shards of a large cluster share a stack of cards", async () =>
     'title = "many"\nend = "3s"\n[cluster]\nmasters = 12\nreplicas-per-master = 1\n' +
       '[[step]]\nat = "1s"\ndo.kill = "n2"\n',
   );
-  const page = await visit(`${await pageOf(scenario)}#t=2`, { viewport: PHONE });
+  const page = await visit(`${await pageOf(scenario)}#t=2&node=n1&as=n1`, { viewport: PHONE });
+  await pressKeys(page, "@");
   assert.match(await labelOf(page, "n2"), /down/);
   assert.match(await page.locator(".actor.stack").first().getAttribute("aria-label"), /masters/);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
@@ -544,7 +545,9 @@ step("every branch stays reachable, and Undo is there after any action", async (
   await settled(page);
   assert.match(await text(page, "#comparison"), /kill n3[^]*kill n1/);
   const other = await visit(await page.evaluate(() => remember()));
-  assert.equal(await text(other, "#comparison"), await text(page, "#comparison"));
+  for (const part of ["#comparison", "#branches"]) {
+    assert.equal(await text(other, part), await text(page, part));
+  }
   await page.close();
   await other.close();
 });

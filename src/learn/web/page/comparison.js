@@ -47,10 +47,21 @@ function followComparison({ review, sweep, secondActions }) {
   const first = view.info.current;
   const isPair = Boolean(review) || sweep.length > 0;
   if (isPair) openCompared(1);
-  else switchBranch(0);
-  repeatActions(secondActions);
+  repeatActions(secondActions.slice(isPair ? 0 : returnToShared(secondActions)));
   if (isPair) compare();
   else if (view.info.current !== first) compare(first);
+}
+
+/**
+ * Goes back to the latest branch whose actions begin a list, and returns their number.
+ * @param {Link["actions"]} actions
+ */
+function returnToShared(actions) {
+  const isShared = () => view.info.actions.every((it, i) => String(it) === String(actions[i]));
+  while (view.info.current > 0 && !isShared()) {
+    switchBranch(view.info.branches[view.info.current].parent ?? 0);
+  }
+  return isShared() ? view.info.actions.length : 0;
 }
 
 /** @param {ComparedRun} run @param {number} width */

@@ -136,12 +136,13 @@ class TimePlot {
     const [name, role] = lane.name;
     const nameWidth = Math.min(textWidth(`${name.text} `, this.size, 600), this.x(0) - 3);
     const states = shape("g", { class: "states" });
-    const group = shape("g", { class: classOf("lane", lane) }, states);
+    const group = shape("g", { class: classOf("lane", lane) });
     group.append(this.text(name, 0, middle, nameWidth, "name"));
     const forRole = this.x(0) - nameWidth - 4;
     if (textWidth(role.text, this.size) * MOST_SQUEEZE <= forRole) {
       group.append(this.text(role, nameWidth, middle, forRole));
     }
+    group.append(states);
     for (const [i, { from, to, label, meaning, tone }] of lane.spans.entries()) {
       const end = lane.spans[i + 1]?.from ?? this.figure.width;
       // The style sheet cuts the open states off at the present, which may lie within a column.

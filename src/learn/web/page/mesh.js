@@ -55,9 +55,11 @@ function packetShape({ from, to, row, label, way }, seating, taken) {
 /** @param {Stage} stage @param {Seating} seating */
 function drawMesh({ mesh, packets }, seating) {
   const { boxes } = seating;
+  // The nodes in a stack have no cards of their own.
+  const hasCards = (/** @type {number[]} */ ...hosts) => hosts.every((host) => boxes.has(host));
   render($("mesh"), [mesh, [...boxes]], () => {
     wires.clear();
-    return mesh.map(({ a, b, lit }) => {
+    return mesh.filter(({ a, b }) => hasCards(a, b)).map(({ a, b, lit }) => {
       const wire = wireBetween(a, b, seating);
       wire.classList.toggle("lit", lit);
       return wire;
@@ -65,6 +67,7 @@ function drawMesh({ mesh, packets }, seating) {
   });
   render($("packets"), [packets, [...boxes]], () => {
     const taken = [...boxes.values()];
-    return packets.map((packet) => packetShape(packet, seating, taken));
+    const shown = packets.filter(({ from, to }) => hasCards(from, to));
+    return shown.map((packet) => packetShape(packet, seating, taken));
   });
 }

@@ -82,7 +82,7 @@ const WORDS = {
   branches: ["Branches", "分支"],
   compare: ["Compare", "对比"],
   compareBoth: ["Compare both runs", "对比两次运行"],
-  openRun: ["Open {0}", "打开 {0}"],
+  openRun: ["Open “{0}”", "打开“{0}”"],
   oneRun: ["There is only one run. An action starts a second one.", "现在只有一次运行。执行一个操作，就会产生第二次运行。"],
   original: ["original run", "原来的运行"],
 
