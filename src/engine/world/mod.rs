@@ -179,12 +179,6 @@ impl World {
         self.names.find_host(name)
     }
 
-    /// Returns how many times the host's cron timer has been armed: once at start-up, and once
-    /// after each cron run.
-    pub fn cron_generation(&self, host: HostId) -> u32 {
-        self.hosts[host].cron.runs
-    }
-
     /// Stops a client from sending further requests. Replies to outstanding ones are still counted.
     pub fn stop_client(&mut self, host: HostId) {
         match &mut self.hosts[host].program {

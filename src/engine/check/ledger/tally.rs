@@ -35,8 +35,7 @@ struct MergedLoss {
 /// The writes that one writer has lost in one way.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriterLoss {
-    /// `None` for the commands of the scenario and the user. Their writes are identified by
-    /// [`WriteSet::contains_command`].
+    /// `None` for the commands of the scenario and the user.
     pub client: Option<HostId>,
     /// The loss of the write that was acknowledged last.
     pub loss: Loss,

@@ -39,11 +39,6 @@ impl WriteSet {
         ranges.is_some_and(|ranges| ranges.iter().any(|range| range.contains(number)))
     }
 
-    /// Takes an index in [`World::command_writes`].
-    pub fn contains_command(&self, index: usize) -> bool {
-        self.contains(OPERATOR, ONLY_KEY, index as u32 + 1)
-    }
-
     /// Adds the writes of a set that has none in common with this one.
     pub fn add_all(&mut self, other: &WriteSet) {
         self.len += other.len;

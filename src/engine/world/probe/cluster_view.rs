@@ -96,6 +96,7 @@ impl World {
 
     pub(super) fn true_view(&self, lang: Lang) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
+        self.add_doubts(&mut nodes);
         fill_lags(&mut nodes);
         let slots = self.true_slots(&nodes);
         let mut up = 0;
@@ -145,9 +146,7 @@ impl World {
 
     fn true_node(&self, host: HostId) -> NodeView {
         let mut node = self.blank_node_view(host);
-        let doubts = self.doubts_about(host);
-        node.doubts = doubts.len() as u32;
-        node.opinion = doubts.into_iter().max().unwrap_or(Opinion::Fine);
+        node.opinion = Opinion::Fine;
         let Some(server) = self.server(host) else { return node };
         node.offset = server.repl.announced_offset();
         if server.repl.is_replica() {
@@ -163,19 +162,23 @@ impl World {
         node
     }
 
-    /// Returns the opinions of the other running nodes that consider a node PFAIL or FAIL.
-    fn doubts_about(&self, host: HostId) -> Vec<Opinion> {
-        let mut doubts = Vec::new();
-        let Some(id) = self.node_id(host) else { return doubts };
-        for (_, server) in self.servers().filter(|(other, _)| *other != host) {
-            if let Some(bus) = &server.bus
-                && let Some(node) = bus.find(id)
-            {
-                doubts.push(opinion(bus.row(node)));
+    /// Counts for each node the running nodes that consider it PFAIL or FAIL.
+    fn add_doubts(&self, nodes: &mut [NodeView]) {
+        let mut hosts_of: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
+        for host in self.node_hosts() {
+            // Nodes that were started from copies of one nodes.conf share an id.
+            if let Some(id) = self.node_id(host) {
+                hosts_of.entry(id).or_default().push(host.index());
             }
         }
-        doubts.retain(|opinion| *opinion >= Opinion::Suspected);
-        doubts
+        for bus in self.servers().filter_map(|(_, server)| server.bus.as_ref()) {
+            for row in bus.nodes.failing().into_iter().map(|node| bus.row(node)) {
+                for &index in hosts_of.get(&row.id).into_iter().flatten() {
+                    nodes[index].doubts += 1;
+                    nodes[index].opinion = nodes[index].opinion.max(opinion(row));
+                }
+            }
+        }
     }
 }
 

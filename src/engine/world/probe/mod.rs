@@ -1,15 +1,13 @@
 //! Read-only queries for screens, checks and experiments.
 //!
 //! [`view`] shows the deployment at one moment, and [`lanes`] its history. [`beliefs`] and
-//! [`sentinels`] show what each process knows, [`messages`] the packets of a short period, and
-//! [`inspect`] all details of one node or link.
+//! [`sentinels`] show what each process knows, and [`tap`] the latest messages.
 
 pub mod beliefs;
 mod cluster_view;
 pub mod command_writes;
 mod connectivity;
 pub mod health;
-pub mod inspect;
 pub mod lanes;
 pub mod messages;
 mod no_cluster;

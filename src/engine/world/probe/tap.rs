@@ -12,8 +12,9 @@ use crate::trace::{ConnId, HostId};
 use crate::world::World;
 use crate::world::net::Flight;
 
-/// Larger deployments send more than a picture can show.
+/// Larger deployments send more than a picture can show, and keep only a few messages.
 const MAX_NODES: usize = 16;
+const KEPT_IF_LARGE: usize = 100;
 /// How long a message is kept after it has arrived.
 const KEPT_FOR: Dur = Dur::secs(3);
 /// Only a flood of Pub/Sub messages reaches this number.
@@ -37,17 +38,21 @@ pub(in crate::world) type Tap = VecDeque<Arc<Tapped>>;
 
 impl World {
     pub(in crate::world) fn begin_tapping(&mut self) {
-        if self.plan.nodes.len() <= MAX_NODES {
-            self.tap.get_or_insert_default();
-        }
+        self.tap.get_or_insert_default();
     }
 
+    /// Whether all messages of the last seconds are kept.
     pub fn is_tapped(&self) -> bool {
-        self.tap.is_some()
+        self.tap.is_some() && self.plan.nodes.len() <= MAX_NODES
     }
 
-    /// Returns the latest messages, the oldest first.
+    /// Returns all messages of the last seconds, the oldest first, or none in a large deployment.
     pub fn tapped(&self) -> impl DoubleEndedIterator<Item = &Tapped> {
+        self.latest_messages().filter(|_| self.is_tapped())
+    }
+
+    /// Returns the messages that have been kept, the oldest first.
+    pub fn latest_messages(&self) -> impl DoubleEndedIterator<Item = &Tapped> {
         let is_recent = |it: &&Tapped| it.sent <= self.now() && !it.is_old_at(self.now());
         self.tap.iter().flatten().map(Arc::as_ref).filter(is_recent)
     }
@@ -73,8 +78,9 @@ impl World {
         let silence = self.silence(to, from).map(|silence| silence.passed);
         let message = self.net.flight(flight).message.clone();
         let now = self.now();
+        let most = if self.is_tapped() { MAX_KEPT } else { KEPT_IF_LARGE };
         let tap = self.tap.get_or_insert_default();
-        while tap.len() >= MAX_KEPT || tap.front().is_some_and(|oldest| oldest.is_old_at(now)) {
+        while tap.len() >= most || tap.front().is_some_and(|oldest| oldest.is_old_at(now)) {
             tap.pop_front();
         }
         tap.push_back(Arc::new(Tapped { from, to, sent, arrives, silence, message }));

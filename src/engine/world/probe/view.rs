@@ -1,5 +1,7 @@
 //! A snapshot of the deployment: either the true state, or what one node believes.
 
+use std::collections::BTreeMap;
+
 use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use crate::redis::bus::node::{Flags, Row};
 use crate::slot::SLOTS;
@@ -284,10 +286,11 @@ impl World {
 
 /// Fills in the replication lag of each replica whose master is running.
 pub(super) fn fill_lags(nodes: &mut [NodeView]) {
-    for i in 0..nodes.len() {
-        let master = nodes[i].master.as_ref().and_then(|m| nodes.iter().find(|n| n.name == *m));
-        nodes[i].lag =
-            master.filter(|m| m.process.runs()).map(|m| (m.offset - nodes[i].offset).max(0));
+    let running = nodes.iter().filter(|node| node.process.runs());
+    let offsets = BTreeMap::from_iter(running.map(|node| (node.name.clone(), node.offset)));
+    for node in nodes {
+        let master_offset = node.master.as_ref().and_then(|master| offsets.get(master));
+        node.lag = master_offset.map(|offset| (offset - node.offset).max(0));
     }
 }
 

@@ -9,6 +9,8 @@ pub(super) struct Caches {
     pub voters: Voters,
     /// The nodes with the flag PFAIL, in table order.
     pub suspected: Vec<Node>,
+    /// The nodes with the flag PFAIL or FAIL.
+    pub failing: NodeSet,
     /// The nodes that [lack a link](NodeTable::lacks_link).
     pub unlinked: NodeSet,
     /// For each row, the number of its replicas.
@@ -70,6 +72,11 @@ impl NodeTable {
         if let Some(master) = new.master() {
             caches.replica_counts[master.index()] += 1;
             caches.replicas += 1;
+        }
+        if new.is(Flags::FAILING) {
+            caches.failing.insert(node);
+        } else {
+            caches.failing.remove(node);
         }
         if old.is(Flags::PFAIL) && !new.is(Flags::PFAIL) {
             caches.suspected.retain(|&other| other != node);
@@ -134,6 +141,7 @@ impl NodeTable {
             if summary.is(Flags::PFAIL) {
                 suspected.push(node);
             }
+            assert_eq!(caches.failing.contains(node), summary.is(Flags::FAILING), "{node:?}");
             if self.lacks_link(summary) {
                 unlinked.push(node);
             }

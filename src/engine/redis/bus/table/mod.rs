@@ -354,6 +354,11 @@ impl NodeTable {
         &self.caches.suspected
     }
 
+    /// Returns the nodes with the flag PFAIL or FAIL.
+    pub fn failing(&self) -> Vec<Node> {
+        self.caches.failing.to_vec()
+    }
+
     pub fn voters(&self) -> Voters {
         self.caches.voters
     }

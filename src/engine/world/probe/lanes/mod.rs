@@ -1,12 +1,11 @@
-//! The history of a run for the timeline chart: one lane per node, and the phases of each failover.
+//! The history of a run for the player: one lane per node, and the phases of each failover.
 //!
 //! It is built from recorded facts only, incrementally as the run continues.
 
-mod disagreements;
 mod failovers;
 mod read;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::view::{Process, Role};
@@ -24,24 +23,13 @@ enum Doubt {
     Fail,
 }
 
-impl Doubt {
-    /// Reads an opinion of [`Lane::opinions`].
-    fn of(is_fail: bool) -> Doubt {
-        if is_fail { Doubt::Fail } else { Doubt::Pfail }
-    }
-}
-
 /// A node's state during one interval of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LaneState {
     pub process: Process,
     pub role: Role,
-    /// Whether the node reports cluster_state:ok.
-    pub state_ok: bool,
     /// Whether a full resynchronisation is in progress.
     pub syncing: bool,
-    /// Number of running nodes that consider this node PFAIL.
-    pub suspected_by: u16,
     /// Number of running nodes that consider this node FAIL.
     pub failed_by: u16,
 }
@@ -51,12 +39,8 @@ pub struct LaneState {
 pub enum MarkKind {
     /// The process was killed or exited, or its machine crashed.
     Down,
-    Started,
     Paused,
-    Resumed,
-    Command,
     ElectionStarted,
-    Voted,
     Won,
     /// A master became a replica.
     Demoted,
@@ -104,19 +88,13 @@ impl LaneFailover {
     }
 }
 
-/// Data for the timeline chart: a lane for each node, and the phases of each failover.
+/// A lane for each node, and the phases of each failover.
 #[derive(Clone, Debug, Default)]
 pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<LaneFailover>,
     /// In the order of `lanes`.
-    nodes: Vec<PlannedNode>,
-    /// Events that started a disagreement between nodes about a failure, the owner of slots, or the
-    /// cluster state.
-    pub disagreements: Vec<FactId>,
-    /// Nodes about which the others currently disagree.
-    disputed: BTreeSet<HostId>,
-    states_differ: bool,
+    addresses: Vec<Addr>,
     /// Number of facts processed so far.
     done: usize,
     /// Current suspicions, keyed by (suspected node, observer).
@@ -129,42 +107,21 @@ pub struct Lanes {
     elections: BTreeMap<HostId, SimTime>,
 }
 
-/// What the lanes need to know about a node beyond the trace.
-#[derive(Clone, Debug)]
-struct PlannedNode {
-    addr: Addr,
-    has_cluster_state: bool,
-}
-
-impl PlannedNode {
-    fn of(node: &NodeSpec) -> PlannedNode {
-        let has_cluster_state = node.conf.cluster_enabled && node.sentinel.is_none();
-        PlannedNode { addr: node.addr(), has_cluster_state }
-    }
-}
-
 impl Lanes {
     pub fn new(plan: &Plan) -> Lanes {
         let nodes = plan.nodes.len();
         let state = LaneState {
             process: Process::Stopped,
             role: Role::Master,
-            state_ok: false,
             syncing: false,
-            suspected_by: 0,
             failed_by: 0,
         };
         let lane = Lane { states: vec![(SimTime::ZERO, state)], ..Lane::default() };
         Lanes {
             lanes: vec![lane; nodes],
-            nodes: plan.nodes.iter().map(PlannedNode::of).collect(),
+            addresses: plan.nodes.iter().map(NodeSpec::addr).collect(),
             ..Lanes::default()
         }
-    }
-
-    /// Returns the failovers with at least one complete phase.
-    pub fn shown_failovers(&self) -> impl Iterator<Item = &LaneFailover> {
-        self.failovers.iter().filter(|f| !f.milestones.outage_phases().is_empty())
     }
 
     /// Returns the number of facts processed so far.
@@ -178,49 +135,6 @@ impl Lanes {
         let later = states.partition_point(|(at, _)| *at <= t);
         let (_, state) = states[later.saturating_sub(1)];
         state
-    }
-
-    /// Returns the history of `node` as seen by `by`, except for the role, which is always the
-    /// actual one.
-    ///
-    /// The process is shown as up while `by` is running, and as off otherwise. `suspected_by` and
-    /// `failed_by` are 1 if `by` considers the node PFAIL or FAIL, respectively.
-    pub fn as_seen(&self, node: usize, by: usize) -> Vec<(SimTime, LaneState)> {
-        let lane = &self.lanes[node];
-        if node == by {
-            let mine = |s: &LaneState| LaneState { suspected_by: 0, failed_by: 0, ..*s };
-            return lane.states.iter().map(|(at, s)| (*at, mine(s))).collect();
-        }
-        let mut opinions = Vec::new();
-        for &(at, holder, is_fail) in &lane.opinions {
-            if holder.index() == by {
-                opinions.push((at, is_fail.map(Doubt::of)));
-            }
-        }
-        let mut times = BTreeSet::from_iter(opinions.iter().map(|(at, _)| *at));
-        times.extend(lane.states.iter().chain(&self.lanes[by].states).map(|(at, _)| *at));
-
-        let mut opinions = opinions.into_iter().peekable();
-        let mut opinion = None;
-        let mut out: Vec<(SimTime, LaneState)> = Vec::new();
-        for at in times {
-            while let Some((_, newer)) = opinions.next_if(|(since, _)| *since <= at) {
-                opinion = newer;
-            }
-            let holder_runs = self.at(by, at).process.runs();
-            let state = LaneState {
-                process: if holder_runs { Process::Up } else { Process::Off },
-                role: self.at(node, at).role,
-                state_ok: true,
-                syncing: false,
-                suspected_by: u16::from(holder_runs && opinion == Some(Doubt::Pfail)),
-                failed_by: u16::from(holder_runs && opinion == Some(Doubt::Fail)),
-            };
-            if out.last().is_none_or(|(_, last)| *last != state) {
-                out.push((at, state));
-            }
-        }
-        out
     }
 
     /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles,
@@ -242,7 +156,6 @@ impl Lanes {
     pub fn read(&mut self, events: &[Event], names: &Registry) {
         for (i, e) in events.iter().enumerate().skip(self.done) {
             self.read_fact(FactId::new(i), e, names);
-            self.note_disagreement(FactId::new(i), &e.fact, names);
         }
         self.done = self.done.max(events.len());
     }
@@ -253,7 +166,7 @@ impl Lanes {
 
     fn host_at(&self, place: Place) -> Option<HostId> {
         let addr = Addr::from(place);
-        self.nodes.iter().position(|node| node.addr == addr).map(HostId::new)
+        self.addresses.iter().position(|known| *known == addr).map(HostId::new)
     }
 
     fn current_state(&self, host: HostId) -> LaneState {

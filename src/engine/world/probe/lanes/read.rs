@@ -53,18 +53,10 @@ impl Lanes {
                 // as PFAIL. So normally, only FAIL survives a restart.
                 self.opinions.retain(|(_, holder), doubt| *holder != host || *doubt == Doubt::Fail);
                 self.set_process(host, at, Process::Starting);
-                self.update_state(host, at, |state| {
-                    state.state_ok = false;
-                    state.syncing = false;
-                });
-                self.add_mark(host, at, MarkKind::Started, id);
+                self.update_state(host, at, |state| state.syncing = false);
             }
             Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
                 self.set_process(host, at, Process::Up);
-                if self.nodes.get(host.index()).is_some_and(|node| !node.has_cluster_state) {
-                    // A node without cluster mode has no cluster state, so it counts as ok.
-                    self.update_state(host, at, |state| state.state_ok = true);
-                }
             }
             Fact::Paused => {
                 self.set_process(host, at, Process::Paused);
@@ -74,7 +66,6 @@ impl Lanes {
             Fact::Resumed => {
                 self.set_process(host, at, Process::Up);
                 self.faults.remove(&host);
-                self.add_mark(host, at, MarkKind::Resumed, id);
             }
             Fact::LinkCut { from, to } if self.has_lane(*from) && self.has_lane(*to) => {
                 self.cuts.insert((*from, *to), at);
@@ -87,7 +78,6 @@ impl Lanes {
                 self.update_state(host, at + *time, |state| state.process = Process::Up);
                 self.faults.insert(host, at);
             }
-            Fact::Command { .. } => self.add_mark(host, at, MarkKind::Command, id),
             _ => {}
         }
     }
@@ -121,9 +111,6 @@ impl Lanes {
         let Event { host, at, .. } = *e;
         let host_of = |node: NodeId| names.owner(node).unwrap_or(NO_HOST);
         match &e.fact {
-            Fact::StateChanged { ok } => {
-                self.update_state(host, at, |state| state.state_ok = *ok);
-            }
             Fact::Pfail { node } => {
                 self.set_opinion(host_of(*node), host, at, Some(Doubt::Pfail));
                 if self.is_master(host_of(*node)) {
@@ -149,7 +136,6 @@ impl Lanes {
             Fact::TakingOver => {
                 self.elections.insert(host, at);
             }
-            Fact::VoteGranted { .. } => self.add_mark(host, at, MarkKind::Voted, id),
             Fact::ElectionWon { .. } => self.add_mark(host, at, MarkKind::Won, id),
             Fact::Promoted { from } => {
                 self.update_state(host, at, |state| state.role = Role::Master);
@@ -192,20 +178,11 @@ impl Lanes {
 
     fn recount_opinions(&mut self, about: HostId, at: SimTime) {
         let runs = |h: HostId| self.has_lane(h) && self.current_state(h).process.runs();
-        let mut suspected_by = 0;
-        let mut failed_by = 0;
-        for (&(_, holder), doubt) in self.opinions.range(pairs_starting_with(about)) {
-            if runs(holder) {
-                match doubt {
-                    Doubt::Pfail => suspected_by += 1,
-                    Doubt::Fail => failed_by += 1,
-                }
-            }
-        }
-        self.update_state(about, at, |state| {
-            state.suspected_by = suspected_by;
-            state.failed_by = failed_by;
-        });
+        let opinions = self.opinions.range(pairs_starting_with(about));
+        let failing =
+            opinions.filter(|&(&(_, holder), &doubt)| doubt == Doubt::Fail && runs(holder));
+        let failed_by = failing.count() as u16;
+        self.update_state(about, at, |state| state.failed_by = failed_by);
     }
 
     fn set_process(&mut self, host: HostId, at: SimTime, process: Process) {
@@ -251,7 +228,6 @@ impl Lanes {
                     self.open_failover(about, None).milestones.asked = Some(at);
                 }
             }
-            (Kind::Vote, _) => self.add_mark(host, at, MarkKind::Voted, id),
             (Kind::Elected, _) => self.add_mark(host, at, MarkKind::Won, id),
             (Kind::Promoted, Some(winner)) => {
                 let master = e.about.as_ref().and_then(|s| self.host_at(s.master));

@@ -46,14 +46,6 @@ impl<'a> Scene<'a> {
             ListFigure::new(tr!(self.lang, "Packets", "报文"), note, &ids, selected, row);
         list.caption = match packets.get(selected) {
             Some(packet) => self.packet_caption(packet),
-            None if !self.world.is_tapped() => {
-                let text = tr!(
-                    self.lang,
-                    "A deployment of this size keeps no packets.",
-                    "这个规模的部署不保留报文。"
-                );
-                cell(text, Ink::Faint)
-            }
             None => {
                 let none =
                     tr!(self.lang, "No such packet was sent lately.", "最近没有这样的报文。");
@@ -75,7 +67,7 @@ impl<'a> Scene<'a> {
         let mut packets = Vec::new();
         let mut ids = Vec::new();
         let mut taken = BTreeSet::new();
-        for packet in self.world.tapped() {
+        for packet in self.world.latest_messages() {
             let mut id = packet_id(packet);
             while !taken.insert(id) {
                 id = id.wrapping_add(1);
