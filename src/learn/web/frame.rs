@@ -9,15 +9,11 @@ use crate::learn::player::path::Card;
 use crate::learn::player::run_bar::RunBar;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{
-    Cue, FigureRoom, Guide, ListFigure, Pace, Scene, Situation, Span, StageFrame, StageTable,
+    Cue, FigureRoom, Guide, ListFigure, Pace, Scene, Situation, Span, StageFrame,
 };
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
-use engine::base::{Dur, Lang, SimTime};
+use engine::base::{Dur, SimTime};
 
-/// A phone has room for the cards of this many shards and nodes, or for this many rows of a table.
-const MAX_SHARDS_AS_CARDS: usize = 4;
-const MAX_NODES_AS_CARDS: usize = 12;
-const TABLE_ROWS: usize = 6;
 /// The events that a frame spends on finding out which shards are protected.
 const EVENTS_PER_FRAME: u64 = 2000;
 
@@ -95,7 +91,6 @@ pub(super) struct PagePace {
 pub(super) struct PageStage {
     #[serde(flatten)]
     pub parts: StageFrame,
-    table: Option<StageTable>,
     pub bar: RunBar,
 }
 
@@ -129,11 +124,7 @@ impl Session {
         let is_question = card.is_none() && branch.moment(lang).question(&self.outline).is_some();
         PageFrame {
             t: branch.relative(t),
-            stage: PageStage {
-                table: compact_table(&stage, options.selected, lang),
-                parts: stage,
-                bar: self.run_bar(&cue),
-            },
+            stage: PageStage { parts: stage, bar: self.run_bar(&cue) },
             points: cue.pointers.iter().map(Pointer::to_string).collect(),
             pace: pace
                 .map(|Pace { speed, until, .. }| PagePace { speed, until: branch.relative(until) }),
@@ -193,13 +184,6 @@ impl Session {
             None => guide.sentences,
         }
     }
-}
-
-/// Returns the table for a stage whose cards may not fit.
-fn compact_table(stage: &StageFrame, selected: Option<usize>, lang: Lang) -> Option<StageTable> {
-    let nodes = stage.actors().count() - stage.clients.len();
-    let is_large = stage.shards.len() > MAX_SHARDS_AS_CARDS || nodes > MAX_NODES_AS_CARDS;
-    is_large.then(|| stage.table(TABLE_ROWS, selected, lang))
 }
 
 /// Names the situations in which the page offers something. The page expects an empty name for

@@ -446,7 +446,7 @@ step("a partition is a wall, with each client on its side", async () => {
   await page.close();
 });
 
-step("a large cluster is a table, with a column for the zone that is cut off", async () => {
+step("a large cluster fits a phone, and shows which nodes are cut off", async () => {
   const scenario = `${scratch}/zones.toml`;
   const zones = JSON.stringify(Array.from({ length: 20 }, (_, node) => "abc"[node % 3]));
   writeFileSync(
@@ -455,9 +455,7 @@ step("a large cluster is a table, with a column for the zone that is cut off", a
       '[[step]]\nat = "1s"\ndo.cut.from = ["zone:a"]\n',
   );
   const page = await visit(`${await pageOf(scenario)}#t=5`, { viewport: PHONE });
-  assert.match(await text(page, "#table th.cut-off"), /^zone a/);
-  assert.match(await page.locator("#table td.cut-off").first().innerText(), /n1/);
-  assert.equal(await page.locator("#scene").isVisible(), false);
+  assert.match(await text(page, "#scene"), /cut off/);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
   await page.close();
 });

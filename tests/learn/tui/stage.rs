@@ -288,16 +288,13 @@ fn zone_cut(masters: usize) -> Model {
 
 #[test]
 #[ignore = "slow: .ci/run long"]
-fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
-    for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 4 shards"), (50, "✗ 17 shards")] {
+fn a_large_cluster_shows_its_client_and_who_is_cut_off() {
+    for (masters, stack) in [(6, "2 masters"), (10, "3 masters"), (50, "16 masters")] {
         let mut model = zone_cut(masters);
         go(&mut model, 1_500);
-        let wall = place(&model, "┃").column;
-        assert!(
-            place(&model, "zone a: cut off").column < wall && place(&model, "» app").column > wall
-        );
-        let Place { column: x, row: y } = place(&model, "● n1");
-        assert!(x < wall && y == place(&model, unserved).row, "{}", screen(&model));
+        for part in ["● n1", stack, "cut off", "app"] {
+            assert_shows(&model, part);
+        }
         // A node that is not named can still be selected.
         for _ in 1..masters {
             type_keys(&mut model, "]");

@@ -1,7 +1,8 @@
-//! The stage of a cluster with too many shards for a card each.
+//! The stage of a deployment with too many nodes for a card each.
 //!
 //! The shards in trouble and the selected one keep their cards, and their colours on the map. Shards
-//! in the same state share a stack of cards. If even those do not fit, the screens draw a `table`.
+//! and nodes in the same state share a stack of cards. The less room there is, the less they need to
+//! have in common.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +10,16 @@ use super::{
     Actor, ActorKind, ArrowKind, AtRisk, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame,
 };
 use crate::learn::player::ink::Ink;
+use crate::support::report::wrap::width;
 use engine::base::tr;
 
-/// The columns of the screen for a shard's cards and the gap beside them: at least, and normally.
-const NARROWEST_SHARD: usize = 15;
-const USUAL_SHARD: usize = 19;
+/// The columns between two cards, and before the name on a card.
+const GAP: usize = 3;
+/// The columns of the screen for a card and the gap beside it: at least, and normally.
+const NARROWEST_CARD: usize = 15;
+const USUAL_CARD: usize = 20;
+/// The rows of cards below the first node of a shard.
+const MAX_ROWS_BELOW: usize = 3;
 const MAX_COLUMNS: usize = 7;
 /// With more nodes, only those that get a card are described in full.
 const MAX_DESCRIBED: usize = 60;
@@ -23,13 +29,23 @@ const MAX_NAMES: usize = 12;
 /// The names of so few nodes matter more than their state, if a card has room for only one line.
 const MAX_NAMES_WITH_STATE: usize = 4;
 
-/// What nodes must have in common to share a card.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Likeness {
+/// How much nodes must have in common to share a card, from the most to the least.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Detail {
+    State,
+    Side,
+    Service,
+    Kind,
+}
+
+const DETAILS: [Detail; 4] = [Detail::State, Detail::Side, Detail::Service, Detail::Kind];
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Likeness<'a> {
     kind: ActorKind,
-    state: Option<String>,
+    state: Option<&'a str>,
+    side: Option<&'a str>,
     is_served: Option<bool>,
-    side: Option<String>,
     /// The host, if it needs a card of its own.
     alone: Option<usize>,
 }
@@ -42,59 +58,73 @@ impl Scene<'_> {
         self.node_count() > MAX_DESCRIBED
     }
 
-    /// Stacks the shards, and joins their ranges on the maps, if the screen is too narrow for them.
+    /// Stacks the cards, and joins their ranges on the maps, if the screen is too small for them.
     pub(super) fn condense(&self, stage: &mut StageFrame, at_risk: &AtRisk, cue: &Cue) {
-        let room = usize::from(cue.room.columns);
-        if stage.shards.len() <= (room + 3) / NARROWEST_SHARD {
-            return;
+        let room = usize::from(cue.room.columns) + GAP;
+        let names = stage.shards.iter().flatten().chain(&stage.sentinels);
+        let needed = names.map(|node| width(&node.name) + 2 * GAP).max().unwrap_or(0);
+        let most_across = (room / needed.max(NARROWEST_CARD)).max(1);
+        let usual = needed.max(USUAL_CARD);
+        let subjects = subjects(stage, cue);
+
+        let mut stacks = Vec::from_iter(stage.shards.iter().map(|shard| vec![&shard[..]]));
+        if stacks.len() > most_across {
+            stacks = stacked_shards(&stage.shards, &subjects, (room / usual).clamp(1, MAX_COLUMNS));
         }
-        let mut named = BTreeSet::new();
-        if let Some(stacks) = stacks(stage, cue) {
-            let mut columns = Vec::new();
-            for stack in stacks {
-                columns.push(match stack[..] {
-                    [shard] => self.full_cards(shard, at_risk, cue),
-                    _ => self.stacked_cards(&stack),
-                });
-            }
-            stage.shards = columns;
-            named.extend(stage.actors().filter(|it| it.count == 1).map(|it| it.name.clone()));
-            // The card of a stack has the host of its first node, but is not that node.
-            let stacked =
-                Vec::from_iter(stage.actors().filter(|it| it.count > 1).map(|it| it.host));
-            stage.arrows.retain(|arrow| {
-                let ends = [arrow.from, arrow.to].map(|host| stacked.contains(&host));
-                ends == [false; 2] || ends == [true; 2] && arrow.kind == ArrowKind::Replication
+        let most_cards = 1 + MAX_ROWS_BELOW * (room / stacks.len().max(1) / usual).max(1);
+        let mut columns = Vec::new();
+        for stack in stacks {
+            let nodes = Vec::from_iter(stack.iter().copied().flatten());
+            columns.push(match stack[..] {
+                [shard] if shard.len() <= most_cards => shard.to_vec(),
+                _ => self.stacked_cards(&nodes, &subjects, most_cards),
             });
-            for arrow in stage.arrows.iter_mut().filter(|arrow| stacked.contains(&arrow.from)) {
-                arrow.ink = Ink::Faint;
-                arrow.label.clear();
+        }
+        stage.shards = columns;
+        if stage.sentinels.len() > most_across {
+            let sentinels = Vec::from_iter(&stage.sentinels);
+            stage.sentinels = self.stacked_cards(&sentinels, &subjects, (room / usual).max(1));
+        }
+        if self.is_crowded() && cue.eyes.is_none() {
+            let keys = self.named_keys(cue);
+            for card in stage.shards.iter_mut().flatten().filter(|card| card.count == 1) {
+                let full = self.server_card(card.host, &keys, at_risk, cue);
+                *card = Actor { side: card.side.take(), ..full };
             }
         }
+        if stage.actors().any(|card| card.count > 1) {
+            self.hide_stacked_nodes(stage, room);
+        }
+    }
+
+    /// The card of a stack has the host of its first node, but is not that node.
+    fn hide_stacked_nodes(&self, stage: &mut StageFrame, room: usize) {
+        let stacked = Vec::from_iter(stage.actors().filter(|it| it.count > 1).map(|it| it.host));
+        stage.arrows.retain(|arrow| {
+            let ends = [arrow.from, arrow.to].map(|host| stacked.contains(&host));
+            let is_replication = ends[1] && arrow.kind == ArrowKind::Replication;
+            ends == [false; 2] || is_replication
+        });
+        for arrow in stage.arrows.iter_mut().filter(|arrow| stacked.contains(&arrow.to)) {
+            arrow.ink = Ink::Faint;
+            arrow.label.clear();
+        }
+        let single = stage.actors().filter(|it| it.count == 1);
+        let named = BTreeSet::from_iter(single.map(|it| it.name.clone()));
         for map in stage.maps.iter_mut().filter(|map| map.ranges.len() * RANGE_COLUMNS > room) {
             self.join_ranges(map, &named);
         }
     }
 
-    fn full_cards(&self, shard: &[Actor], at_risk: &AtRisk, cue: &Cue) -> Vec<Actor> {
-        if !self.is_crowded() || cue.eyes.is_some() {
-            return shard.to_vec();
-        }
-        let keys = self.named_keys(cue);
-        let card = |it: &Actor| Actor {
-            side: it.side.clone(),
-            ..self.server_card(it.host, &keys, at_risk, cue)
-        };
-        shard.iter().map(card).collect()
-    }
-
-    /// Returns a card for each kind of node in a stack.
-    fn stacked_cards(&self, stack: &Stack<'_>) -> Vec<Actor> {
-        let mut kinds: BTreeMap<Likeness, Vec<&Actor>> = BTreeMap::new();
-        for node in stack.iter().copied().flatten() {
-            kinds.entry(likeness(node, false)).or_default().push(node);
-        }
-        let mut cards = Vec::from_iter(kinds.values().map(|nodes| self.stacked_card(nodes)));
+    /// Returns a card for each kind of node: at most `most`, unless their roles need more.
+    fn stacked_cards(
+        &self,
+        nodes: &[&Actor],
+        subjects: &BTreeSet<usize>,
+        most: usize,
+    ) -> Vec<Actor> {
+        let groups = grouped(nodes, most, |node, detail| likeness(node, subjects, detail));
+        let mut cards = Vec::from_iter(groups.iter().map(|nodes| self.stacked_card(nodes)));
         // As in a single shard, a failover moves no card.
         cards.sort_by_key(|card| card.host);
         cards
@@ -102,9 +132,15 @@ impl Scene<'_> {
 
     fn stacked_card(&self, nodes: &[&Actor]) -> Actor {
         let first = nodes[0];
+        if nodes.len() == 1 {
+            return first.clone();
+        }
+        let all_agree =
+            |is_same: fn(&Actor, &Actor) -> bool| nodes.iter().all(|it| is_same(it, first));
+        let state = first.state.as_ref().filter(|_| all_agree(|a, b| a.state == b.state));
         let slots = Vec::from_iter(nodes.iter().flat_map(|node| node.slots.iter().copied()));
         let names = names_of(nodes);
-        let mut lines = match &first.state {
+        let mut lines = match state {
             Some(state) if nodes.len() <= MAX_NAMES_WITH_STATE => {
                 let all = &names.forms[0];
                 let both = tr!(self.lang, "{all}: {}", "{all}：{}", state.forms[0]);
@@ -120,6 +156,7 @@ impl Scene<'_> {
         let role = match first.kind {
             ActorKind::Master => tr!(self.lang, "masters", "个主节点"),
             ActorKind::Replica => tr!(self.lang, "replicas", "个从节点"),
+            ActorKind::Sentinel => tr!(self.lang, "sentinels", "个哨兵"),
             _ => tr!(self.lang, "nodes", "个节点"),
         };
         Actor {
@@ -127,7 +164,14 @@ impl Scene<'_> {
             count: nodes.len(),
             role,
             address: String::new(),
-            zone: String::new(),
+            zone: if all_agree(|a, b| a.zone == b.zone) {
+                first.zone.clone()
+            } else {
+                String::new()
+            },
+            side: first.side.clone().filter(|_| all_agree(|a, b| a.side == b.side)),
+            is_solid: nodes.iter().all(|node| node.is_solid),
+            lit: nodes.iter().any(|node| node.lit),
             ink: if matches!(first.ink, Ink::Node(_)) { Ink::Faint } else { first.ink },
             lines,
             timer: None,
@@ -168,35 +212,58 @@ impl Scene<'_> {
     }
 }
 
-fn likeness(node: &Actor, is_alone: bool) -> Likeness {
+/// Returns the hosts that are selected or pointed at.
+fn subjects(stage: &StageFrame, cue: &Cue) -> BTreeSet<usize> {
+    let lit_arrows = stage.arrows.iter().filter(|arrow| arrow.lit);
+    let mut hosts = BTreeSet::from_iter(lit_arrows.flat_map(|arrow| [arrow.from, arrow.to]));
+    hosts.extend(stage.actors().filter(|actor| actor.lit).map(|actor| actor.host));
+    hosts.insert(cue.eyes.unwrap_or(cue.selected));
+    hosts
+}
+
+fn likeness<'a>(node: &'a Actor, subjects: &BTreeSet<usize>, detail: Detail) -> Likeness<'a> {
+    let words = |phrase: &'a Option<Phrase>| phrase.as_ref().map(|it| it.forms[0].as_str());
     Likeness {
         kind: node.kind,
-        state: node.state.as_ref().map(|state| state.forms[0].clone()),
-        is_served: node.is_served,
-        side: node.side.as_ref().map(|side| side.forms[0].clone()),
-        alone: is_alone.then_some(node.host),
+        state: words(&node.state).filter(|_| detail == Detail::State),
+        side: words(&node.side).filter(|_| detail <= Detail::Side),
+        is_served: node.is_served.filter(|_| detail <= Detail::Service),
+        alone: (detail <= Detail::Side && subjects.contains(&node.host)).then_some(node.host),
     }
 }
 
-/// Returns the columns, single shards first, or `None` if a table shows them better.
-fn stacks<'a>(stage: &'a StageFrame, cue: &Cue) -> Option<Vec<Stack<'a>>> {
-    if stage.wall.is_some() && stage.actors().any(|actor| !actor.zone.is_empty()) {
-        return None;
+/// Groups items in the greatest detail that gives at most `most` groups, or else in the least.
+fn grouped<T: Copy, K: Ord>(items: &[T], most: usize, key: impl Fn(T, Detail) -> K) -> Vec<Vec<T>> {
+    let mut groups: BTreeMap<K, Vec<T>> = BTreeMap::new();
+    for detail in DETAILS {
+        groups.clear();
+        for &item in items {
+            groups.entry(key(item, detail)).or_default().push(item);
+        }
+        if groups.len() <= most {
+            break;
+        }
     }
-    let selected = cue.eyes.unwrap_or(cue.selected);
-    let lit_arrows = stage.arrows.iter().filter(|arrow| arrow.lit);
-    let subjects = BTreeSet::from_iter(lit_arrows.flat_map(|arrow| [arrow.from, arrow.to]));
-    let is_alone =
-        |node: &Actor| node.lit || node.host == selected || subjects.contains(&node.host);
-    let mut alike: BTreeMap<Vec<Likeness>, Stack<'a>> = BTreeMap::new();
-    for shard in &stage.shards {
-        let mut nodes = Vec::from_iter(shard.iter().map(|node| likeness(node, is_alone(node))));
-        nodes.sort();
-        alike.entry(nodes).or_default().push(shard);
-    }
-    let most = (usize::from(cue.room.columns) / USUAL_SHARD).min(MAX_COLUMNS);
-    let mut spare = most.checked_sub(alike.len())?;
-    let mut groups = Vec::from_iter(alike.into_values());
+    groups.into_values().collect()
+}
+
+/// Returns at most `most` columns, single shards first.
+fn stacked_shards<'a>(
+    shards: &'a [Vec<Actor>],
+    subjects: &BTreeSet<usize>,
+    most: usize,
+) -> Vec<Stack<'a>> {
+    let shards = Vec::from_iter(shards.iter().map(Vec::as_slice));
+    let mut groups = grouped(&shards, most, |shard, detail| {
+        // Without room for more, only the owners of slots tell shards apart, and in the end nothing.
+        let telling = shard.iter().filter(|node| match detail {
+            Detail::State | Detail::Side => true,
+            Detail::Service => node.is_served.is_some(),
+            Detail::Kind => false,
+        });
+        BTreeSet::from_iter(telling.map(|node| likeness(node, subjects, detail)))
+    });
+    let mut spare = most - groups.len();
     groups.sort_by_key(Vec::len);
     let mut stacks = Vec::new();
     for group in groups {
@@ -208,7 +275,7 @@ fn stacks<'a>(stage: &'a StageFrame, cue: &Cue) -> Option<Vec<Stack<'a>>> {
         }
     }
     stacks.sort_by_key(|stack| (stack.len(), stack[0][0].host));
-    Some(stacks)
+    stacks
 }
 
 /// Names as many nodes as there is room for.

@@ -45,7 +45,6 @@ mod sides;
 mod situation;
 mod status;
 mod subject;
-mod table;
 mod tallies;
 mod timeline;
 mod timers;
@@ -62,7 +61,6 @@ pub(crate) use parts::*;
 pub(crate) use shards::{SHARD_COLOURS, successor};
 pub(crate) use situation::Situation;
 pub(crate) use subject::MAX_FIGURES;
-pub(crate) use table::{NodeGroup, StageTable};
 pub(crate) use timeline::{DURATION_WIDTH, FigureRoom, LaneMessage, PhaseColumn, TimeFigure, Tone};
 
 use std::{cell::OnceCell, collections::BTreeMap, sync::Arc};

@@ -183,7 +183,7 @@ pub(crate) struct Actor {
     /// Names its side of a wall, unless that is the main one.
     pub side: Option<Phrase>,
     /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
-    /// the same states share a row of the table.
+    /// the same states share a stack of cards.
     #[serde(skip)]
     pub state: Option<Phrase>,
     /// The first and the last slot of each range that it owns.
@@ -417,11 +417,6 @@ impl StageFrame {
         for arrow in &mut self.arrows {
             arrow.way = None;
         }
-    }
-
-    /// Returns the side of the wall that a host is on, unless that is the main one.
-    pub fn side_of(&self, host: usize) -> Option<usize> {
-        self.wall.as_ref()?.sides.iter().position(|side| side.contains(&host))
     }
 
     pub fn actors(&self) -> impl Iterator<Item = &Actor> {

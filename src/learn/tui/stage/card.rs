@@ -83,7 +83,7 @@ fn head_style(actor: &Actor, canvas: &StageCanvas<'_>, ink: Ink) -> Style {
 }
 
 /// Writes the name, and returns the column after it.
-pub(super) fn name(
+fn name(
     m: &Model,
     actor: &Actor,
     canvas: &mut StageCanvas<'_>,

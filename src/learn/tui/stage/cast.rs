@@ -2,7 +2,6 @@
 
 use ratatui::layout::Rect;
 
-use super::table::TableLayout;
 use super::{StageCanvas, card, columns, fitting, wires::Wires};
 use crate::learn::player::stage::{Actor, PartTitle, StageFrame};
 use crate::learn::tui::{model::Model, theme::Ink};
@@ -10,7 +9,6 @@ use engine::base::tr;
 
 /// The columns between two cards: one for a wall or a wire, and one on each side of it.
 const GUTTER: u16 = 3;
-const NARROWEST_CARD: u16 = 12;
 /// Replicas and clients stand side by side as long as each gets this width.
 const COMFORTABLE_CARD: u16 = 17;
 /// Outside a cluster, whose cards line up with the slot map, no card is wider.
@@ -56,27 +54,23 @@ pub(super) struct Cast {
     pub has_gaps: bool,
     /// The number of clients for which there is no room.
     left_out: usize,
-    /// Takes the place of the cards if they have no room.
-    table: Option<TableLayout>,
 }
 
 impl Cast {
     /// Places the hosts at the top of `room`, as large as it allows. What must not be covered ends
     /// at the row `latest_end`.
-    pub fn place(m: &Model, stage: &StageFrame, room: Rect, latest_end: u16) -> Cast {
+    pub fn place(stage: &StageFrame, room: Rect, latest_end: u16) -> Cast {
+        let mut cast = Cast::default();
         for size in SIZES.into_iter().filter(|size| stage.wall.is_none() || size.gap > 0) {
-            if let Some(cast) = Cast::with_cards(stage, room, size)
-                && cast.area.height <= room.height
-                && cast.needed_until <= latest_end
-            {
+            cast = Cast::with_cards(stage, room, size);
+            if cast.area.height <= room.height && cast.needed_until <= latest_end {
                 return cast;
             }
         }
-        let height = room.height.min(latest_end.saturating_sub(room.y));
-        let table = TableLayout::new(m, stage, Rect { height, ..room });
-        let area = table.area;
-        let places = table.places();
-        Cast { area, places, needed_until: area.bottom(), table: Some(table), ..Cast::default() }
+        // Even the smallest cards take too many rows, so the lowest ones give way.
+        cast.needed_until = cast.needed_until.min(latest_end).max(room.y);
+        cast.cover_from(room.bottom().min(latest_end));
+        cast
     }
 
     pub fn area_of(&self, host: usize) -> Option<Rect> {
@@ -93,8 +87,7 @@ impl Cast {
         }
     }
 
-    /// Returns `None` if the cards would be too narrow.
-    fn with_cards(stage: &StageFrame, room: Rect, size: RowHeights) -> Option<Cast> {
+    fn with_cards(stage: &StageFrame, room: Rect, size: RowHeights) -> Cast {
         let mut cast = Cast { has_gaps: size.gap > 0, ..Cast::default() };
         let mut row = Rect { height: size.head, ..room };
         let title_rows = size.gap.min(1);
@@ -108,11 +101,11 @@ impl Cast {
                 row.y += title_rows;
             }
             if !actors.is_empty() {
-                cast.places.extend(in_a_row(actors, row)?);
+                cast.places.extend(in_a_row(actors, row));
                 row.y = row.bottom() + size.gap;
             }
         }
-        cast.places.extend(place_servers(stage, row, size)?);
+        cast.places.extend(place_servers(stage, row, size));
         let nodes_end = cast.places.iter().map(|it| it.area.bottom()).max().unwrap_or(room.y);
 
         // The row stays free without clients, because redis-cli may appear at any time.
@@ -135,14 +128,10 @@ impl Cast {
         } else {
             nodes_end
         };
-        Some(cast)
+        cast
     }
 
     pub fn draw(&self, m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
-        if let Some(table) = &self.table {
-            table.draw(m, stage, canvas);
-            return;
-        }
         let wires = Wires::new(stage, self);
         for (title, row) in &self.titles {
             // A rule would run into the wires.
@@ -185,27 +174,27 @@ fn room_for(count: usize, row: Rect) -> Rect {
     Rect { x: row.x + (row.width - width) / 2, width, ..row }
 }
 
-fn comfortable_count(row: Rect) -> usize {
-    usize::from((row.width + GUTTER) / (COMFORTABLE_CARD + GUTTER)).max(1)
+/// Returns how many of these actors stand side by side in a row.
+fn comfortable_count(actors: &[Actor], row: Rect) -> usize {
+    let names = actors.iter().map(|actor| card::INDENT + columns(&actor.name));
+    let width = names.max().unwrap_or(0).max(COMFORTABLE_CARD);
+    usize::from((row.width + GUTTER) / (width + GUTTER)).max(1)
 }
 
-/// Returns `None` if the area is too narrow for the actor.
-fn card_of(actor: &Actor, area: Rect) -> Option<HostArea> {
-    let fits = area.width >= NARROWEST_CARD.max(card::INDENT + columns(&actor.name));
-    fits.then_some(HostArea { host: actor.host, area })
+fn seat<'a>(actors: impl IntoIterator<Item = &'a Actor>, cells: Vec<Rect>) -> Vec<HostArea> {
+    actors.into_iter().zip(cells).map(|(actor, area)| HostArea { host: actor.host, area }).collect()
 }
 
-fn in_a_row(actors: &[Actor], row: Rect) -> Option<Vec<HostArea>> {
-    let cells = cells(room_for(actors.len(), row), actors.len());
-    actors.iter().zip(cells).map(|(actor, cell)| card_of(actor, cell)).collect()
+fn in_a_row(actors: &[Actor], row: Rect) -> Vec<HostArea> {
+    seat(actors, cells(room_for(actors.len(), row), actors.len()))
 }
 
 /// Places the shards side by side, with their first nodes in the row `top`.
-fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
+fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Vec<HostArea> {
     // Below the sentinels, a small shard takes one row, so that each of them reaches each server.
     if let [nodes] = &stage.shards[..]
         && !stage.sentinels.is_empty()
-        && nodes.len() <= comfortable_count(top)
+        && nodes.len() <= comfortable_count(nodes, top)
     {
         return in_a_row(nodes, top);
     }
@@ -213,38 +202,30 @@ fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Option<Vec<
     let top = if stage.maps.is_empty() { room_for(across, top) } else { top };
     let mut places = Vec::new();
     for (nodes, cell) in stage.shards.iter().zip(cells(top, stage.shards.len())) {
-        places.extend(place_shard(nodes, cell, size)?);
+        places.extend(place_shard(nodes, cell, size));
     }
-    Some(places)
+    places
 }
 
 /// Places the first node of a shard in `cell`, and the others below it.
-fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
-    let (first, others) = nodes.split_first()?;
-    let mut places = vec![card_of(first, cell)?];
-    let across = others.len().clamp(1, comfortable_count(cell));
+fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Vec<HostArea> {
+    let Some((first, others)) = nodes.split_first() else { return Vec::new() };
+    let mut places = vec![HostArea { host: first.host, area: cell }];
+    let across = others.len().clamp(1, comfortable_count(others, cell));
     let mut row = Rect { y: cell.bottom() + size.gap, height: size.below, ..cell };
     for nodes in others.chunks(across) {
-        for (node, area) in nodes.iter().zip(cells(row, across)) {
-            places.push(card_of(node, area)?);
-        }
+        places.extend(seat(nodes, cells(row, across)));
         row.y = row.bottom() + size.gap.min(size.below - 1);
     }
-    Some(places)
+    places
 }
 
 /// Places the clients in their order. If there are too many, those that are pointed at stay.
 fn place_clients(stage: &StageFrame, row: Rect) -> Vec<HostArea> {
     let mut clients = Vec::from_iter(&stage.clients);
     clients.sort_by_key(|client| !client.lit);
-    clients.truncate(comfortable_count(row));
-    loop {
-        let mut shown = clients.clone();
-        shown.sort_by_key(|client| client.host);
-        let cards = shown.iter().zip(cells(row, shown.len())).map(|(it, cell)| card_of(it, cell));
-        if let Some(places) = cards.collect() {
-            return places;
-        }
-        clients.pop();
-    }
+    clients.truncate(comfortable_count(&stage.clients, row));
+    clients.sort_by_key(|client| client.host);
+    let cells = cells(row, clients.len());
+    seat(clients, cells)
 }

@@ -63,7 +63,7 @@ pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec
     let (stage, layout) = super::lay_out(m, screen.area);
     let Some(cast) = &layout.cast else { return Vec::new() };
     let mut found = Vec::new();
-    // A table, or a card of one row, has signs for the roles.
+    // A card of one row has signs for the roles.
     for Actor { host, name, role, .. } in stage.actors() {
         let Some(area) = cast.area_of(*host).filter(|area| area.height > 1) else { continue };
         if !ScreenText::within(screen, area).has(role) {

@@ -79,7 +79,7 @@ impl StageLayout {
         let notes = StageNotes::new(m, stage, width);
         let pointed_rows = stage.timeline.as_ref().map_or(0, |it| TimeRows::pointed_at(it, width));
         let latest_end = guide.y.saturating_sub(notes.lit_rows() + pointed_rows);
-        let mut cast = Cast::place(m, stage, rows(top, cast_end(m)), latest_end);
+        let mut cast = Cast::place(stage, rows(top, cast_end(m)), latest_end);
         let is_covered = notes.needs_screen(guide.y.saturating_sub(cast.area.bottom()));
 
         // If the timeline needs their rows, its lanes stand in for the clients' cards.

@@ -1,7 +1,7 @@
 //! Draws the stage in the terminal. What it shows comes from [`crate::learn::player::stage`].
 //!
 //! `layout` shares out the rows among the `map`, the `cast` of hosts, and the `timeline` or the
-//! `lens`. Each host is a `card` or, if there is no room for that, an entry in a `table`. `wires`
+//! `lens`. Each host is a `card`. `wires`
 //! has the links and messages between them, for which `route` finds a way.
 
 mod canvas;
@@ -20,7 +20,6 @@ mod map;
 mod notes;
 mod route;
 mod run_bar;
-mod table;
 mod tabs;
 mod timeline;
 mod transcript;

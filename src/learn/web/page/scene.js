@@ -10,8 +10,6 @@ const NARROWEST_CARD = 100;
 const WIDEST_CARD = 300;
 /** Narrower cards have smaller text. */
 const NARROW = 150;
-/** With more rows of nodes, a table takes the place of the cards. */
-const MOST_CARD_ROWS = 4;
 /** The lines in a card and the gap between two rows, from the most to the least generous. */
 const CARD_SIZES = [
   { lines: 3, gap: 56 },
@@ -148,7 +146,7 @@ class Seating {
 }
 
 /**
- * Returns the most generous seating that leaves room for the figures, or null if a table is better.
+ * Returns the most generous seating that leaves room for the figures.
  * @param {Stage} stage @param {number} width
  */
 function seatingFor(stage, width) {
@@ -158,9 +156,6 @@ function seatingFor(stage, width) {
   const zoom = document.body.getBoundingClientRect().width / clientWidth;
   const room = (innerHeight / zoom) * shares[stage.maps.length ? 1 : 0];
   let seating = new Seating(stage, width, CARD_SIZES[0]);
-  const isCrowded =
-    stage.shards.length > seating.across(width) || seating.rowEnds.length > MOST_CARD_ROWS + 1;
-  if (stage.table && isCrowded) return null;
   for (const size of CARD_SIZES.slice(1)) {
     if (seating.height > room) seating = new Seating(stage, width, size);
   }

@@ -137,21 +137,16 @@ function drawStage(stage) {
   render($("status"), stage.status, () => stage.status.map(inked));
   drawMaps(stage);
   const seating = seatingFor(stage, $("above").clientWidth);
-  $("scene").hidden = !seating;
-  drawTable(stage, seating ? null : stage.table);
-  if (seating) {
-    drawCards(stage, seating);
-    drawWall(stage.wall, seating.boxes);
-    drawMesh(stage, seating);
-    drawArrows(stage, seating);
-  }
+  drawCards(stage, seating);
+  drawWall(stage.wall, seating.boxes);
+  drawMesh(stage, seating);
+  drawArrows(stage, seating);
   drawLens(stage.lens);
   drawTimelineTexts(stage.timeline);
   const hasNewFigures = render($("figures"), stage.figures, () => stage.figures.map(figureOf));
   const { transcript } = stage;
   const hasNewReply = render($("transcript"), transcript, () => transcript.map(exchangeOf));
-  const tableHeights = [$("picture").clientHeight / 2];
-  drawPlot(fitParts(stage, seating ? coveredHeights(stage, seating) : tableHeights));
+  drawPlot(fitParts(stage, coveredHeights(stage, seating)));
   drawListFigure(stage.list);
   if (hasNewReply || (hasNewFigures && !view.playing)) revealLit();
 }

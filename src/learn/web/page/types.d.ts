@@ -199,7 +199,6 @@ interface Stage {
   shards: Actor[][];
   sentinels: Actor[];
   /** What a small screen shows in place of the cards, if there are many. */
-  table: Table | null;
   wall: Wall | null;
   mesh: { a: number; b: number; lit: boolean }[];
   packets: Packet[];
@@ -266,12 +265,6 @@ interface Actor {
   side: Phrase | null;
   lit: boolean;
 }
-
-interface Table {
-  columns: { title: Phrase; has_wall: boolean; clients: number[] }[];
-  rows: { label: Phrase; cells: Group[][] }[];
-}
-interface Group { hosts: number[]; sign: string; ink: Ink; state: Phrase | null }
 
 interface Packet { from: number; to: number; row: number; label: string; way: number }
 
