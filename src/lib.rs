@@ -59,7 +59,7 @@
 //! # Ok::<(), slotscope::base::Error>(())
 //! ```
 //!
-//! With `terminal`, draw the player's main view:
+//! With `terminal`, draw the player's screen:
 //!
 //! ```
 //! use slotscope::scenario;

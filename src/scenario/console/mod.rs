@@ -139,7 +139,7 @@ pub const VERBS: &[Verb] = verbs! {
     "name" "WORDS" localized("name this branch", "给这个分支起名");
     "save" "FILE" localized("save this branch as a scenario file", "把这个分支另存为场景文件");
     "steps" "" localized("print your actions as steps of a scenario", "把你的操作打印成场景步骤");
-    "clear" "" localized("remove the latest reply from the main view", "清除主画面上的命令输出");
+    "clear" "" localized("remove the latest reply from the screen", "清除画面上的命令输出");
     "help" "" localized("list these commands", "列出这些命令");
 };
 
