@@ -248,7 +248,7 @@ fn suspicions_travel_to_the_node_that_counts_them() {
     assert_shows(&model, "suspicions: 2 of 2 ✓");
     resize(&mut model, (160, 45));
     assert_shows(&model, "n6 knows of 2 suspicions, and needs 2 ✓");
-    assert_shows(&model, "n1 is FAIL");
+    assert_shows(&model, "▏marks n1 FAIL");
 }
 
 #[test]

@@ -94,7 +94,7 @@ impl Scene<'_> {
         histories: &Histories<'_, '_>,
         most: usize,
     ) -> Vec<LaneGroup> {
-        let mut groups = self.groups_by_part(story, most.max(4));
+        let mut groups = self.groups_by_part(story, most);
         if !story.new_voters.is_empty() && groups.len() < most {
             groups.push(LaneGroup { part: Part::NewVoter, hosts: story.new_voters.clone() });
         }
@@ -107,10 +107,16 @@ impl Scene<'_> {
                 && story.attempt.promotion.is_none_or(|it| mark.at <= it.at)
         });
         important.extend(deciding.map(|mark| mark.host));
-        for few in [&story.voters, &story.replicas, &self.lane_clients()] {
+        let mut voters = story.voters.clone();
+        // A failover by command may ask nobody.
+        voters.retain(|&voter| story.marks.iter().any(|mark| mark.host == voter));
+        for few in [&voters, &story.replicas, &self.lane_clients()] {
             if few.len() <= FEW_VOTERS {
                 important.extend(few);
             }
+        }
+        if story.voters.len() <= FEW_VOTERS {
+            important.extend(&story.voters);
         }
         self.separate(groups, &important, histories, most)
     }
