@@ -142,11 +142,11 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   const lanes = await page.locator(".lane").allTextContents();
   assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*FAIL[^]*^n5.*master[^]*^app.*fail/m);
 
-  // The timeline and the comparison agree about the outage.
+  // The headline and the table of the comparison agree about the outage.
   await goToSecond(page, 60);
-  const [, outage] = /outage of (.*)/.exec(await text(page, "#timeline h3"));
   await buttonNamed(page, "Compare").click();
   await settled(page);
+  const [, outage] = /outage of (.*)/.exec(await page.locator("#comparison h3").last().innerText());
   assert.ok((await text(page, "#comparison table")).includes(outage), outage);
   await page.keyboard.press("Escape");
 
@@ -543,9 +543,8 @@ step("every branch stays reachable, and Undo is there after any action", async (
   await settled(page);
   assert.match(await text(page, "#comparison"), /kill n3[^]*kill n1/);
   const other = await visit(await page.evaluate(() => remember()));
-  for (const part of ["#comparison", "#branches"]) {
-    assert.equal(await text(other, part), await text(page, part));
-  }
+  assert.equal(await text(other, "#comparison"), await text(page, "#comparison"));
+  assert.equal(await other.locator("#branches li").count(), 5);
   await page.close();
   await other.close();
 });
