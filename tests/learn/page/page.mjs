@@ -142,11 +142,11 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   const lanes = await page.locator(".lane").allTextContents();
   assert.match(lanes.join("\n"), /^n2.*killed[^]*^n1.*FAIL[^]*^n5.*master[^]*^app.*fail/m);
 
-  // The headline and the table of the comparison agree about the outage.
+  // The caption and the table of the comparison agree about the outage.
   await goToSecond(page, 60);
   await buttonNamed(page, "Compare").click();
   await settled(page);
-  const [, outage] = /outage of (.*)/.exec(await page.locator("#comparison h3").last().innerText());
+  const [, outage] = /outage of ([\d.]+ s)/.exec(await text(page, "#both p"));
   assert.ok((await text(page, "#comparison table")).includes(outage), outage);
   await page.keyboard.press("Escape");
 
