@@ -228,7 +228,6 @@ function showHelp() {
   const dialog = /** @type {HTMLDialogElement} */ ($("keys"));
   const parts = ["h_cards", "h_arrows", "h_wall", "h_timeline", "h_bar"];
   if (view.info.cluster) parts.unshift("h_map");
-  if (view.frame.stage.table) parts.push("h_table");
   if (view.canRun) parts.push("h_try");
   const rows = shortcuts()
     .filter(([, word]) => word)
