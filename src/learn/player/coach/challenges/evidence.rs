@@ -10,7 +10,7 @@ use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::totals::{Takeover, Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Id, Lang, SimTime};
-use engine::check::Cause as LossCause;
+use engine::check::{Cause as LossCause, ledger::LossCourse};
 use engine::service::{Account, Reason, Refusal, Service};
 use engine::trace::{Event, Fact, HostId};
 use engine::world::World;
@@ -65,7 +65,12 @@ impl<'a> Evidence<'a> {
     }
 
     pub fn has_used_replaced_master(&self) -> bool {
-        self.account.two_masters.iter().any(|time| time.in_reach >= NOTICEABLE)
+        let mut losses = self.totals.losses.iter().flat_map(|lost| &lost.by_writer);
+        let has_written = losses.any(|lost| {
+            lost.client.is_some()
+                && matches!(lost.loss.course, LossCourse::Stray { was_replaced: true, .. })
+        });
+        has_written && self.account.two_masters.iter().any(|time| time.in_reach >= NOTICEABLE)
     }
 
     pub fn has_lost_write_without_death(&self) -> bool {

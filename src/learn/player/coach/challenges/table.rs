@@ -140,7 +140,7 @@ pub(super) const SENTINEL: &[Challenge] = &[
         ),
         is_reached: |run| run.has_used_replaced_master(),
         solution: &[("cut n1 app", 10)],
-        near_miss: &[("cut n1", 10)],
+        near_miss: &[("cut n1", 20), ("heal", 10)],
         needs_zones: false,
     },
     Challenge {
