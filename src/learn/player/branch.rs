@@ -138,8 +138,10 @@ impl Branch {
 
     fn default_name(&self, lang: Lang) -> Option<String> {
         let forked_at = self.forked_at?;
-        let (_, action) = self.actions().iter().find(|(at, _)| *at > forked_at)?;
-        Some(steps::branch_name(action, self.relative(forked_at), lang))
+        let own = &self.actions()[self.actions().partition_point(|(at, _)| *at <= forked_at)..];
+        let first = own.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)).next()?;
+        let actions = Vec::from_iter(first.iter().map(|(_, action)| action));
+        Some(steps::branch_name(&actions, self.relative(forked_at), lang))
     }
 
     /// Returns the timeline that is at the time of the last seek.
@@ -221,7 +223,8 @@ impl Branch {
         self.timelines.keep_furthest();
     }
 
-    /// Returns when the run ends. Until it [has been found](Branch::find_end), that may be too early.
+    /// Returns when the run ends. Until it [has been found](Branch::find_end), that may be too
+    /// early.
     pub fn end(&self, outline: &Outline) -> SimTime {
         let scripted = self.formed_at() + self.ending.map_or(outline.end, |ending| ending.end);
         self.actions().last().map_or(scripted, |(at, _)| scripted.max(*at + TIME_AFTER_ACTION))

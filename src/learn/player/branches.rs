@@ -86,10 +86,10 @@ impl Branches {
         let dropped = if self.current == 1 { 2 } else { 1 };
         self.all.remove(dropped);
         let moved = |index: usize| if index > dropped { index - 1 } else { index };
-        self.current = moved(self.current);
         for branch in &mut self.all {
             branch.parent = branch.parent.filter(|&parent| parent != dropped).map(moved);
         }
+        self.current = moved(self.current);
     }
 }
 

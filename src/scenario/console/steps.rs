@@ -4,7 +4,7 @@ pub(crate) use super::scenario_text::with_tables;
 pub use super::scenario_text::{toml, with_key, with_steps};
 use super::time::seconds;
 use crate::scenario;
-use engine::base::{Dur, Lang, tr};
+use engine::base::{Dur, Lang, SimTime, tr};
 use engine::redis::request::request;
 use engine::redis::server::command::{self, CommandFlags};
 use engine::world::plan::{Action, Plan};
@@ -109,6 +109,27 @@ pub(crate) fn short_in(action: &Action, lang: Lang) -> String {
     }
 }
 
+/// Names the actions of one moment, such as `kill n1 n2`. Of many, it names the first.
+pub(crate) fn short_together(actions: &[&Action], lang: Lang) -> String {
+    const MAX_NAMED: usize = 3;
+    let first = actions[0];
+    let is_alike =
+        |it: &&Action| first.node().is_some_and(|node| it.at_node(node.into()) == *first);
+    if actions.len() > MAX_NAMED {
+        format!("{} +{}", short_in(first, lang), actions.len() - 1)
+    } else if actions.iter().all(is_alike) {
+        let nodes = Vec::from_iter(actions.iter().filter_map(|action| action.node()));
+        short_in(&first.at_node(nodes.join(" ")), lang)
+    } else {
+        Vec::from_iter(actions.iter().map(|action| short_in(action, lang))).join(", ")
+    }
+}
+
+/// Returns whether two actions belong to one moment. Those of one line are microseconds apart.
+pub(crate) fn are_together(earlier: SimTime, later: SimTime) -> bool {
+    later.since(earlier) < Dur::ms(1)
+}
+
 fn short_in_chinese(action: &Action) -> String {
     match action {
         Action::Kill { node } => format!("杀死 {node}"),
@@ -139,10 +160,10 @@ fn short_in_chinese(action: &Action) -> String {
     }
 }
 
-/// Names a branch after its first action, which happens `at` microseconds after the deployment was
+/// Names a branch after its first actions, which happen `at` microseconds after the deployment was
 /// formed.
-pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
-    let action = short_in(first, lang);
+pub fn branch_name(first: &[&Action], at: i64, lang: Lang) -> String {
+    let action = short_together(first, lang);
     let time = seconds(at, 3);
     tr!(lang, "{action} at {time} s", "{action}（{time} s）")
 }

@@ -1,8 +1,8 @@
 //! Two runs on one clock and one scale: those of a sweep, of a reviewed change, or two branches.
 //!
-//! A front end finds both runs in its `pairing`. It lets a [`Comparison`] work until each `survey` has found the end
-//! of its run, and then asks for a [`ComparisonFrame`] at any time. `scale` chooses the time that
-//! the frame shows, and `names`, `table` and `caption` have its words.
+//! A front end finds both runs in its `pairing`. It lets a [`Comparison`] work until each `survey`
+//! has found the end of its run, and then asks for a [`ComparisonFrame`] at any time. `scale`
+//! chooses the time that the frame shows, and `names`, `table` and `caption` have its words.
 //!
 //! Times are microseconds since formation, because two deployments need not form at the same time.
 

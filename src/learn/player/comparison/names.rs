@@ -72,10 +72,8 @@ fn branch(run: &Branch, other: &Branch) -> RunName {
     let own = changes_not_in(run, other.actions());
     let others = changes_not_in(other, run.actions());
     if let Some((_, action)) = own.first() {
-        let action = steps::short_in(action, Lang::current());
-        let is_told_apart = others
-            .first()
-            .is_none_or(|(_, other)| steps::short_in(other, Lang::current()) != action);
+        let action = action.clone();
+        let is_told_apart = others.first().is_none_or(|(_, other)| *other != action);
         let title = action_forms(run, &own);
         let name = if is_told_apart { action } else { title[title.len() - 1].clone() };
         let lead_in = tr!("After {name}", "{name} 之后");
@@ -83,7 +81,6 @@ fn branch(run: &Branch, other: &Branch) -> RunName {
     }
     match others.first() {
         Some((_, action)) if !changes_not_in(run, &[]).is_empty() => {
-            let action = steps::short_in(action, Lang::current());
             let name = tr!("Without {action}", "没有{action}");
             RunName::plain(name.clone(), tr!("{name}", "{name} 时"))
         }
@@ -94,19 +91,25 @@ fn branch(run: &Branch, other: &Branch) -> RunName {
     }
 }
 
-/// Returns the user's changes to a run, from the first that is not among `shared`.
-fn changes_not_in<'a>(run: &'a Branch, shared: &[(SimTime, Action)]) -> Vec<&'a (SimTime, Action)> {
+/// Names the user's changes to a run, from the first that is not among `shared`.
+fn changes_not_in(run: &Branch, shared: &[(SimTime, Action)]) -> Vec<(SimTime, String)> {
     let common = run.actions().iter().zip(shared).take_while(|(a, b)| a == b).count();
-    run.actions()[common..].iter().filter(|(_, action)| steps::changes(action)).collect()
+    let changes =
+        Vec::from_iter(run.actions()[common..].iter().filter(|(_, it)| steps::changes(it)));
+    let mut named = Vec::new();
+    for together in changes.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)) {
+        let actions = Vec::from_iter(together.iter().map(|(_, action)| action));
+        named.push((together[0].0, steps::short_together(&actions, Lang::current())));
+    }
+    named
 }
 
 /// Lists actions with their times, in several lengths.
-fn action_forms(run: &Branch, actions: &[&(SimTime, Action)]) -> Vec<String> {
+fn action_forms(run: &Branch, actions: &[(SimTime, String)]) -> Vec<String> {
     /// The longest form names this many.
     const MOST: usize = 3;
     let mut texts = Vec::new();
     for (at, action) in actions.iter().take(MOST) {
-        let action = steps::short_in(action, Lang::current());
         let time = format_clock(run.relative(*at));
         texts.push(tr!("{action} at {time}", "{action}（{time}）"));
     }

@@ -106,7 +106,8 @@ impl Model {
         self.playing = true;
     }
 
-    /// The user changes the run on the screen or reviews it again, which outdates a reviewed change.
+    /// The user changes the run on the screen or reviews it again, which outdates a reviewed
+    /// change.
     pub(super) fn forget_outdated_comparison(&mut self) {
         if !self.coach.is_replaying() {
             self.end_review();
