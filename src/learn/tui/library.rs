@@ -73,7 +73,8 @@ impl Library {
         }
     }
 
-    /// Returns the screen that plays the two runs of a sweep. A lesson is played as a plain scenario.
+    /// Returns the screen that plays the two runs of a sweep. A lesson is played as a plain
+    /// scenario.
     pub(crate) fn comparison(
         &self,
         scenarios: &[Scenario; 2],

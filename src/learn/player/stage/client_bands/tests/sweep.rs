@@ -1,6 +1,6 @@
 use super::judge::{Coverage, judge};
 use super::{Player, actions_of, parse};
-use crate::scenario::{console::steps::with_steps, library};
+use crate::scenario::{Scenario, console::steps::with_steps, library};
 use crate::support::sweep;
 use engine::base::{Dur, Rng};
 
@@ -48,9 +48,10 @@ fn random_lines(rng: &mut Rng, is_cluster: bool) -> Vec<(u64, String)> {
         lines.push((at + 500 + rng.below64(9000), sequel.replace('#', node)));
     }
     if rng.below(4) == 0 {
-        let line = match is_cluster {
-            true => pick(rng, &["n4> CLUSTER FAILOVER", "n4> CLUSTER FAILOVER TAKEOVER"]),
-            false => "s1> SENTINEL FAILOVER mymaster",
+        let line = if is_cluster {
+            pick(rng, &["n4> CLUSTER FAILOVER", "n4> CLUSTER FAILOVER TAKEOVER"])
+        } else {
+            "s1> SENTINEL FAILOVER mymaster"
         };
         lines.push((1000 + rng.below64(15_000), line.into()));
     }
@@ -110,8 +111,9 @@ fn random_scenarios_have_the_counts_of_run() {
 #[test]
 fn built_in_scenarios_have_the_counts_of_run() {
     let mut coverage = Coverage::default();
-    for (name, scenario) in sweep::every(20, library::scenarios()) {
-        println!("{name}");
+    for path in sweep::every(60, library::all_paths()) {
+        println!("{path}");
+        let scenario = Scenario::load(path.as_ref()).expect("a built-in scenario");
         let Some(mut player) = Player::new(&scenario.plan, scenario.seed) else { continue };
         let end = scenario.script.over().as_ms();
         for at in [end, end / 3, end * 2 / 3] {

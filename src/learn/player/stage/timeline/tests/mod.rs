@@ -13,9 +13,9 @@ use super::{FigureRoom, Story, TimeFigure, parts::columns};
 use crate::analysis::explain::{RunningPromotions, summary::Summary};
 use crate::learn::player::stage::{Cue, RunMoment, Scene};
 use crate::learn::player::{accounts::Accounts, failovers::update_lanes};
+use crate::scenario::console::{self, Request, steps::with_steps};
 use crate::scenario::{Scenario, library};
 use crate::support::sweep;
-use crate::verify::hunt::Hunt;
 use engine::base::{Dur, Lang, Rng, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::{Level, phase::Phase};
@@ -26,6 +26,11 @@ const LONGEST_RUN: Dur = Dur::secs(60);
 const MOMENTS: usize = 16;
 const SMALL: FigureRoom = FigureRoom { columns: 78, lanes: 5 };
 const LARGE: FigureRoom = FigureRoom { columns: 158, lanes: 9 };
+
+/// `#` stands for a node.
+const FURTHER_FAULTS: &str = "kill #, stop #, power-loss #, restart #, start #, start-empty #, \
+    pause #, resume #, busy # 2s, cut #, cut # to n1, cut # app, heal, slow # 800ms, clock # +3s, \
+    fill-disk #, slow-disk # 200ms";
 
 const CUT_WITH_A_SENTINEL: &str = "title = 't'
     end = '15s'
@@ -89,6 +94,23 @@ fn random_scenario(seed: u64) -> String {
         }
     }
     format!("title = 'random'\n{text}")
+}
+
+fn with_further_faults(text: &str, seed: u64) -> Scenario {
+    let rng = &mut Rng::named(seed, "faults");
+    let plan = parse(text).plan;
+    let mut actions = Vec::new();
+    for _ in 0..2 + rng.below(5) {
+        let node = &plan.nodes[rng.below(plan.nodes.len() as u32) as usize].name;
+        let line = pick(rng, &Vec::from_iter(FURTHER_FAULTS.split(", "))).replace('#', node);
+        // Not every fault suits every node.
+        if let Ok(Request::Do(all)) = console::parse(&line, &plan, 0) {
+            let at = Dur::ms(500 + rng.below64(12_000));
+            actions.extend(all.into_iter().map(|action| (at, action)));
+        }
+    }
+    actions.sort_by_key(|(at, _)| *at);
+    parse(&with_steps(text, &plan, &actions))
 }
 
 fn parse(text: &str) -> Scenario {
@@ -235,14 +257,10 @@ fn assert_true_bands(runs: Vec<(String, Scenario, u64)>) {
 #[test]
 fn bands_of_built_in_scenarios_are_true_and_complete() {
     let sample = ["wait-is-no-promise", "frozen-master", "sentinel/tilt", "takeover-conflict"];
-    let mut all = library::scenarios();
-    all.extend(library::lessons());
-    all.retain(|(name, _)| {
-        sweep::choose(
-            sample.iter().any(|it| it.ends_with(name.as_str()) || name.ends_with(it)),
-            true,
-        )
-    });
+    let is_sampled = |path: &String| sample.iter().any(|it| library::inside(path).ends_with(it));
+    let paths = library::all_paths().filter(|path| sweep::choose(is_sampled(path), true));
+    let load = |path: String| Some((path.clone(), Scenario::load(path.as_ref()).ok()?));
+    let mut all = Vec::from_iter(paths.filter_map(load));
     all.push(("cut n1 s1".into(), parse(CUT_WITH_A_SENTINEL)));
     let with_seed = |(name, scenario): (String, Scenario)| {
         let seed = scenario.seed;
@@ -254,9 +272,8 @@ fn bands_of_built_in_scenarios_are_true_and_complete() {
 #[test]
 fn bands_of_random_scenarios_are_true_and_complete() {
     let random_run = |seed: u64| {
-        let base = parse(&format!("end = '15s'\n{}", random_scenario(seed)));
-        let hunt = Hunt::new(&base, &[]).expect("some faults apply");
-        (format!("seed {seed}"), hunt.scenario(seed), seed)
+        let text = format!("end = '15s'\n{}", random_scenario(seed));
+        (format!("seed {seed}"), with_further_faults(&text, seed), seed)
     };
     assert_true_bands(sweep::choose(1..=6, 1..=200).map(random_run).collect());
 }

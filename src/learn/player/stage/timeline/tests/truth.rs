@@ -56,7 +56,8 @@ impl Truth<'_> {
             Process::Paused => faults.push(&["frozen"]),
             // The world keeps no record of a cluster replica's own work. Its lane says "full sync".
             _ if world.is_cluster() && world.view_role(self.host) == Role::Replica => {
-                if self.has_fault(FaultKind::SlowCommand) && machine.busy_until > world.now() {
+                let is_slowed = self.has_fault(FaultKind::SlowCommand);
+                if is_slowed && machine.busy_until > world.now() {
                     faults.push(&["busy", "loading"]);
                 }
             }
