@@ -1,9 +1,10 @@
 //! How long a frame takes, a turn of a lesson's dial, and going to another moment of a long run.
 //!
 //! `cargo bench --bench tui` fails if a floor is missed. The floors: a frame of the stage with any
-//! figure under 4 ms for six nodes and under 16 ms for a hundred, at every size; a slice of the work
-//! on protection under 4 ms; a turn of a dial under 200 ms; a seek in ten minutes of six nodes with
-//! a client under 16 ms at the median and 50 ms at worst; less than 256 MiB of memory for that run.
+//! figure under 4 ms for six nodes and under 16 ms for a hundred, at every size; a slice of the
+//! work on protection under 4 ms; a turn of a dial under 200 ms; a seek in ten minutes of six nodes
+//! with a client under 16 ms at the median and 50 ms at worst; less than 256 MiB of memory for that
+//! run.
 //!
 //! A frame is a fresh look at a moment that was not shown before, and the drawing of it. Each is
 //! taken seven times, and the shortest counts: neighbours on the machine only make it longer.

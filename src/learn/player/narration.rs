@@ -69,7 +69,7 @@ impl<'a> RunMoment<'a> {
 
 fn is_change(fact: &Fact) -> bool {
     match fact {
-        Fact::Pfail { .. } | Fact::Reconfigured { .. } => true,
+        Fact::Pfail { .. } => true,
         Fact::Sentinel(told) if told.event == Kind::Sdown => true,
         _ => is_landmark(fact),
     }

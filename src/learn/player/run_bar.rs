@@ -12,8 +12,6 @@ use engine::world::plan::Action;
 const FIRST_SANDBOX_LENGTH: Dur = Dur::secs(30);
 /// Marks that are closer than this fraction of the bar share one.
 const MAX_MARKS: i64 = 200;
-/// Of more actions at one time, a label names the first and counts the others.
-const MAX_NAMED: usize = 3;
 
 /// All times are microseconds since the deployment was formed.
 #[derive(Clone, Debug, Serialize)]
@@ -107,7 +105,8 @@ impl RunMoment<'_> {
         let world = self.timeline.world();
         let formed = self.timeline.formed_at().unwrap_or_default();
         let mut actions = Vec::from_iter(world.step_times().map(|(at, step)| (at, &step.action)));
-        // The world knows neither the routines that have yet to begin, nor the user's later actions.
+        // The world knows neither the routines that have yet to begin, nor the user's later
+        // actions.
         let routines =
             world.plan.steps.iter().filter(|it| it.routine.is_some() && it.trigger.is_none());
         let routines = routines.map(|step| (formed + step.at, &step.action));
@@ -116,7 +115,7 @@ impl RunMoment<'_> {
         actions.retain(|(_, it)| steps::changes(it) && !matches!(it, Action::Say { .. }));
         actions.sort_by_key(|(at, _)| *at);
         let mut marks = Vec::new();
-        for together in actions.chunk_by(|(a, _), (b, _)| b.since(*a) < Dur::ms(1)) {
+        for together in actions.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)) {
             let (at, _) = together[together.len() - 1];
             let actions = Vec::from_iter(together.iter().map(|(_, action)| *action));
             marks.push(BarMark { at: self.relative(at), label: step_label(&actions, self.lang) });
@@ -174,21 +173,22 @@ impl RunBar {
 /// Names the actions of one moment, in several lengths.
 fn step_label(actions: &[&Action], lang: Lang) -> Phrase {
     let first = actions[0];
-    let mut forms = Vec::new();
-    let is_alike =
-        |action: &&Action| first.node().is_some_and(|it| action.at_node(it.into()) == *first);
-    if actions.len() <= MAX_NAMED && actions.iter().all(is_alike) {
-        let nodes = Vec::from_iter(actions.iter().filter_map(|action| action.node()));
-        forms.push(steps::short_in(&first.at_node(nodes.join(" ")), lang));
-    } else if actions.len() <= MAX_NAMED {
-        let all = Vec::from_iter(actions.iter().map(|action| steps::short_in(action, lang)));
-        forms.push(all.join(", "));
-    }
+    let mut forms = vec![steps::short_together(actions, lang)];
     let name = match first.request() {
         Some([command, ..]) => command.to_uppercase(),
         _ => steps::short_in(first, lang),
     };
-    forms.push(if actions.len() > 1 { format!("{name} +{}", actions.len() - 1) } else { name });
+    forms.push(if actions.len() > 1 {
+        format!("{name} +{}", actions.len() - 1)
+    } else {
+        name.clone()
+    });
+    // In English, the verb comes first.
+    if lang == Lang::En
+        && let Some((verb, _)) = name.split_once(' ')
+    {
+        forms.push(verb.into());
+    }
     Phrase::of(forms, Ink::Text)
 }
 

@@ -257,8 +257,8 @@ fn losses(world: &World, book: &Book) -> Vec<LostWrites> {
     all
 }
 
-/// A loss that no event has revealed is found only now. It gets the time of the latest step, so that
-/// it does not move with the clock.
+/// A loss that no event has revealed is found only now. It gets the time of the latest step, so
+/// that it does not move with the clock.
 fn time_of(world: &World, loss: Loss) -> SimTime {
     if loss.at < world.now() || replacement_of(loss).is_some() {
         return loss.at.max(loss.last_ack);

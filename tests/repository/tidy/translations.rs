@@ -17,7 +17,6 @@ const DESCRIPTIONS: &[&str] = &[
     "src/analysis/explain/steps.rs",
     "src/engine/trace/phase.rs",
     "src/engine/world/probe/health.rs",
-    "src/engine/world/probe/inspect/mod.rs",
     "src/engine/world/probe/no_cluster.rs",
     "src/engine/world/probe/view.rs",
 ];

@@ -1,8 +1,8 @@
 //! The stage of a deployment with too many nodes for a card each.
 //!
-//! The shards in trouble and the selected one keep their cards, and their colours on the map. Shards
-//! and nodes in the same state share a stack of cards. The less room there is, the less they need to
-//! have in common.
+//! The shards in trouble and the selected one keep their cards, and their colours on the map.
+//! Shards and nodes in the same state share a stack of cards. The less room there is, the less they
+//! need to have in common.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -255,7 +255,8 @@ fn stacked_shards<'a>(
 ) -> Vec<Stack<'a>> {
     let shards = Vec::from_iter(shards.iter().map(Vec::as_slice));
     let mut groups = grouped(&shards, most, |shard, detail| {
-        // Without room for more, only the owners of slots tell shards apart, and in the end nothing.
+        // Without room for more, only the owners of slots tell shards apart, and in the end
+        // nothing.
         let telling = shard.iter().filter(|node| match detail {
             Detail::State | Detail::Side => true,
             Detail::Service => node.is_served.is_some(),

@@ -1,10 +1,9 @@
-//! The failovers so far, and when each of their phases ended.
+//! The failover that the captions are about. Its phases are in `timeline`.
 
 use super::Scene;
 use crate::learn::player::failovers::{absent_since, drawn_phases, outage_of};
 use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
-use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::trace::{Event, Fact, HostId};
 use engine::world::probe::lanes::{LaneFailover, MarkKind};
 
@@ -12,10 +11,6 @@ use engine::world::probe::lanes::{LaneFailover, MarkKind};
 const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
 /// How long after its request for votes a manual failover counts as open.
 const HANDOVER_SHOWN: Dur = Dur::secs(2);
-
-/// The phases of an automatic failover whose first election succeeds.
-const USUAL_PHASES: [Phase; 4] =
-    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 
 /// A failover as far as it has come.
 #[derive(Clone, Debug)]
@@ -27,20 +22,27 @@ pub(super) struct FailoverProgress {
     pub is_manual: bool,
     /// The outage that it explains, which may go on after the promotion.
     pub outage: Option<Span>,
-    /// The phases up to the promotion that are over. A forced failover skips some.
-    pub done: Vec<PhaseTime>,
-    pub current: Option<Phase>,
+    /// The time of the promotion or, until then, `began`.
+    pub promoted: SimTime,
+    pub awaits_first_write: bool,
 }
 
 impl FailoverProgress {
-    /// Returns when the last finished phase ended.
-    pub fn last_phase_end(&self) -> SimTime {
-        self.done.last().map_or(self.began, |time| time.to)
+    fn open(victim: usize, began: SimTime, is_manual: bool) -> FailoverProgress {
+        FailoverProgress {
+            victim,
+            winner: None,
+            began,
+            is_manual,
+            outage: None,
+            promoted: began,
+            awaits_first_write: false,
+        }
     }
 
     /// Returns the promotion or, if that is later, the end of the outage so far.
     pub fn served_at(&self) -> SimTime {
-        self.last_phase_end().max(self.outage.map_or(SimTime::ZERO, |span| span.to))
+        self.promoted.max(self.outage.map_or(SimTime::ZERO, |span| span.to))
     }
 }
 
@@ -83,12 +85,15 @@ impl Scene<'_> {
     /// Returns the progress of the last failover, unless another outage has begun since.
     fn still_relevant(&self, last: &LaneFailover) -> Option<FailoverProgress> {
         let mut finished = self.finished_failover(last)?;
-        if self.awaits_first_write(&finished, last) {
-            finished.current = Some(Phase::FirstWrite);
-        }
+        finished.awaits_first_write = self.awaits_first_write(&finished, last);
         let last_outage = self.account.outages.last();
         let is_outdated = last_outage.is_some_and(|outage| outage.span.from > finished.served_at());
         (!is_outdated).then_some(finished)
+    }
+
+    /// Whether any outage touches this time, also one that no failover explains.
+    pub(super) fn has_outage_between(&self, from: SimTime, to: SimTime) -> bool {
+        self.account.outages.iter().any(|it| it.span.from <= to && from <= it.span.to)
     }
 
     pub(super) fn can_fail_over(&self) -> bool {
@@ -127,10 +132,11 @@ impl Scene<'_> {
         if !shard.nodes.iter().any(|&node| node != victim && self.is_responsive(node)) {
             return None;
         }
-        self.progress_without_winner(victim)
+        Some(FailoverProgress::open(victim, self.missed_since(victim)?, false))
     }
 
-    pub(super) fn progress_without_winner(&self, victim: usize) -> Option<FailoverProgress> {
+    /// Returns since when a master that has yet to be replaced has been in trouble.
+    pub(super) fn missed_since(&self, victim: usize) -> Option<SimTime> {
         let fault = self.fault_time(victim);
         let is_open = |it: &&LaneFailover| {
             it.victim.index() == victim && it.milestones.promoted.is_none_or(|won| won > self.now())
@@ -143,25 +149,7 @@ impl Scene<'_> {
             .min(self.now());
         let host = HostId::new(victim);
         let outage = self.account.outage_of(host, began, self.now()).or(self.account.open_outage());
-        let began = outage.map_or(began, |outage| absent_since(outage, host, began));
-        let asked = self.first_vote_request(victim, began);
-        let done = drawn_phases(&Milestones {
-            began: Some(began),
-            suspected,
-            failed: known.and_then(|it| it.milestones.failed).filter(|at| *at <= self.now()),
-            asked,
-            ..Milestones::default()
-        });
-        let current = if asked.is_some() { Some(Phase::Votes) } else { usual_phase_after(&done) };
-        Some(FailoverProgress {
-            victim,
-            winner: None,
-            began,
-            is_manual: false,
-            outage: outage.map(|outage| outage.span),
-            done,
-            current,
-        })
+        Some(outage.map_or(began, |outage| absent_since(outage, host, began)))
     }
 
     /// Returns a manual failover whose votes are being collected.
@@ -171,16 +159,7 @@ impl Scene<'_> {
         if !is_recent || self.is_sentinel(candidate) {
             return None;
         }
-        let victim = self.master_of(candidate)?;
-        Some(FailoverProgress {
-            victim,
-            winner: None,
-            began,
-            is_manual: true,
-            outage: None,
-            done: Vec::new(),
-            current: Some(Phase::Votes),
-        })
+        Some(FailoverProgress::open(self.master_of(candidate)?, began, true))
     }
 
     fn finished_failover(&self, known: &LaneFailover) -> Option<FailoverProgress> {
@@ -193,16 +172,15 @@ impl Scene<'_> {
         let mut milestones = known.milestones;
         milestones.writable = milestones.writable.filter(|at| *at <= self.now());
         let outage = outage_of(&self.account, known.victim, &milestones).map(|outage| outage.span);
-        let done = drawn_phases(&milestones);
-        let began = done.first().map_or(won, |time| time.from);
+        let began = drawn_phases(&milestones).first().map_or(won, |time| time.from);
         Some(FailoverProgress {
             victim,
             winner: Some(winner),
             began,
             is_manual: milestones.is_planned(),
             outage,
-            done,
-            current: None,
+            promoted: won,
+            awaits_first_write: false,
         })
     }
 
@@ -231,21 +209,13 @@ impl Scene<'_> {
         self.vote_requests().max_by_key(|request| request.at)
     }
 
-    /// Returns the requests of sentinels and of the victim's shard. Other shards may be holding
-    /// elections of their own.
-    fn requests_about(&self, victim: usize) -> impl Iterator<Item = VoteRequest> {
-        let shard = self.shard_of(victim);
-        self.vote_requests().filter(move |VoteRequest { candidate, .. }| {
-            self.is_sentinel(*candidate) || shard.is_some_and(|it| it.nodes.contains(candidate))
-        })
-    }
-
+    /// Considers sentinels and the victim's shard. Other shards may hold their own elections.
     pub(super) fn latest_request_about(&self, victim: usize) -> Option<VoteRequest> {
-        self.requests_about(victim).max_by_key(|request| request.at)
-    }
-
-    fn first_vote_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
-        self.requests_about(victim).map(|request| request.at).filter(|at| *at >= from).min()
+        let shard = self.shard_of(victim);
+        let requests = self.vote_requests().filter(|VoteRequest { candidate, .. }| {
+            self.is_sentinel(*candidate) || shard.is_some_and(|it| it.nodes.contains(candidate))
+        });
+        requests.max_by_key(|request| request.at)
     }
 
     fn is_slot_of(&self, slot: u16, node: usize) -> bool {
@@ -277,8 +247,4 @@ impl Scene<'_> {
         };
         self.now() < from + FIRST_WRITE_DEADLINE && self.events_since(from).iter().any(fails)
     }
-}
-
-fn usual_phase_after(done: &[PhaseTime]) -> Option<Phase> {
-    USUAL_PHASES.into_iter().find(|&phase| done.last().is_none_or(|last| phase > last.phase))
 }

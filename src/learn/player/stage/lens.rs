@@ -65,7 +65,8 @@ impl Scene<'_> {
             );
             return Phrase::of([long, short], Ink::Warn);
         }
-        // The keys on the target say nothing about the progress, because new keys are written there.
+        // The keys on the target say nothing about the progress, because new keys are written
+        // there.
         let short = tr!(self.lang, "is moving from {from} to {to}", "正从 {from} 迁往 {to}");
         let long =
             tr!(self.lang, "{short} · keys left to move: {left}", "{short} · 还有 {left} 个键要迁");

@@ -112,8 +112,7 @@ impl Scene<'_> {
         };
         let mut landed = Vec::new();
         // Failures from before a promotion would contradict the new owner.
-        let promoted =
-            self.failover().filter(|it| it.winner.is_some()).map(|it| it.last_phase_end());
+        let promoted = self.failover().filter(|it| it.winner.is_some()).map(|it| it.promoted);
         for write in self.writes_since(self.ago(WRITE_SHOWN).max(promoted.unwrap_or_default())) {
             let map = sides.iter().position(|(side, _)| side.contains(&write.client)).unwrap_or(0);
             let Some((slot, shown)) = write.slot.zip(maps.get(map)) else { continue };

@@ -118,7 +118,7 @@ impl Scene<'_> {
         let victim = failover.victim;
         let Some(winner) = failover.winner else { return self.election(victim) };
         // The other nodes need a moment to learn of the promotion.
-        let is_spreading = self.now() < failover.last_phase_end() + MIN_OUTAGE;
+        let is_spreading = self.now() < failover.promoted + MIN_OUTAGE;
         (is_spreading && self.is_down()).then_some(Situation::Won { victim, winner })
     }
 
@@ -143,7 +143,7 @@ impl Scene<'_> {
     fn situation_after(&self, failover: &FailoverProgress, winner: usize) -> Option<Situation> {
         let victim = failover.victim;
         let is_back = self.is_responsive(victim) && !self.is_master(victim);
-        if self.is_master(winner) && failover.current.is_some() {
+        if self.is_master(winner) && failover.awaits_first_write {
             Some(Situation::Won { victim, winner })
         } else if !self.is_news(failover.served_at()) {
             None

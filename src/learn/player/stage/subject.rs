@@ -45,7 +45,8 @@ impl Scene<'_> {
         Subject { figures, transcript, links_of }
     }
 
-    /// Adds the list, or else the timeline or the lens, unless the text of a lesson is about two other figures.
+    /// Adds the list, or else the timeline or the lens, unless the text of a lesson is about two
+    /// other figures.
     pub(super) fn add_main_figure(&self, stage: &mut StageFrame, cue: &Cue) {
         stage.list = self.list_figure(cue);
         if stage.list.is_some() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
 use crate::learn::player::ink::Ink;
-use crate::learn::player::landmarks::is_failure;
+use crate::learn::player::landmarks::is_turning_point;
 use crate::learn::player::pending::changes_cluster;
 use crate::learn::player::text::padded;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
@@ -92,7 +92,7 @@ impl Scene<'_> {
         let is_read = exchange.at < self.ago(REPLY_SHOWN);
         let is_on_stage = changes_cluster(exchange.command.split(' '));
         let is_short = exchange.reply.len() == 1;
-        later.any(|event| is_failure(&event.fact))
+        later.any(|event| is_turning_point(&event.fact))
             || is_read && is_short && !self.situation().is_calm()
             || is_on_stage
                 && exchange.status == CommandStatus::Done

@@ -11,8 +11,8 @@ impl Model {
         self.seek(self.end());
     }
 
-    /// Returns whether the end of the run is shown, the user is neither reading nor typing, and hasn't changed
-    /// the run.
+    /// Returns whether the end of the run is shown, the user is neither reading nor typing, and
+    /// hasn't changed the run.
     pub fn is_at_end(&self) -> bool {
         let is_idle = self.overlay.is_none()
             && self.prompt.line.is_empty()

@@ -141,8 +141,7 @@ impl Model {
         };
         let choice = self.picture.choice;
         let choice = choice.filter(|&(_, count)| count == scene.failover_count());
-        self.picture =
-            StagePicture { lesson, is_stuck, speed, pace, foresight, choice, ..self.picture };
+        self.picture = StagePicture { lesson, is_stuck, speed, pace, foresight, choice };
     }
 
     /// Finds out how far the run must be simulated for the picture of this moment.

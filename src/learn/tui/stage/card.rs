@@ -24,7 +24,8 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
     if area.height == 1 {
         draw_in_one_row(m, actor, canvas, head);
     } else {
-        let mut free = draw_head(m, actor, canvas, head, true);
+        let free = draw_head(m, actor, canvas, head, true);
+        let mut free = draw_side(actor, canvas, free);
         if has_keys(m, actor) {
             free.width -= corner(&Phrase::new(kill_key(m), Ink::Accent), canvas, free).unwrap_or(0);
         }
@@ -67,13 +68,17 @@ fn draw_head(
         };
         x = canvas.styled(x + 1, row.y, &actor.role, head_style(actor, canvas, ink));
     }
-    let mut free = Rect { x, width: row.right().saturating_sub(x), ..row };
+    Rect { x, width: row.right().saturating_sub(x), ..row }
+}
+
+/// Writes the side of the wall at the right end of a row, and returns the rest of it.
+fn draw_side(actor: &Actor, canvas: &mut StageCanvas<'_>, mut free: Rect) -> Rect {
     if let Some(side) = &actor.side
         && let Some(text) = fitting(side, free.width.saturating_sub(3))
     {
         let badge = format!(" {text} ");
         free.width -= columns(&badge);
-        canvas.styled(free.right(), row.y, &badge, canvas.theme.solid(side.ink));
+        canvas.styled(free.right(), free.y, &badge, canvas.theme.solid(side.ink));
     }
     free
 }
@@ -103,6 +108,10 @@ fn draw_in_one_row(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: 
     let beside_role = first_line(actor, row.width.saturating_sub(taken + 1 + columns(&actor.role)));
     let has_role = beside_role.is_some() || actor.lines.is_empty();
     let mut free = draw_head(m, actor, canvas, row, has_role);
+    // A card that a lesson points at needs its line more than its side.
+    if !actor.lit {
+        free = draw_side(actor, canvas, free);
+    }
     let row = Rect { width: free.right() - row.x, ..row };
     if let Some((text, ink)) = first_line(actor, free.width.saturating_sub(2 + for_foot)) {
         let is_plain = !matches!(ink, Ink::Warn | Ink::Bad);

@@ -53,7 +53,7 @@ pub(super) fn draw(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {
 }
 
 fn sentences(m: &Model, scene: &Scene<'_>, stage: &StageFrame) -> Vec<Span> {
-    if let Some(question) = m.run_moment().question(&m.outline()) {
+    if let Some(question) = m.run_moment().question(m.outline()) {
         return question;
     }
     if let Some(list) = stage.list.as_ref().filter(|list| !list.caption.is_empty()) {

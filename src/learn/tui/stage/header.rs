@@ -1,4 +1,4 @@
-//! Draws the row above the stage: the title, the seed and the settings, the score, the status and the clock.
+//! Draws the row above the stage: title, seed, settings, score, status and clock.
 
 use ratatui::layout::Rect;
 

@@ -100,8 +100,10 @@ impl StageLayout {
             pointed_rows > 0 || stage.list.is_some() || stage.timeline.is_some() && is_unasked;
         let wanted = if is_unasked { note_rows } else { notes.lit_rows() }
             + if is_subject { plain_rows } else { least_rows };
-        if cast.area.bottom() + wanted > guide.y {
-            cast.cover_from(guide.y.saturating_sub(wanted + 1));
+        // Outside a lesson, the lanes keep clear of the cards and the caption.
+        let margins = if is_subject && !m.muted && stage.timeline.is_some() { 2 } else { 0 };
+        if cast.area.bottom() + wanted + margins > guide.y {
+            cast.cover_from(guide.y.saturating_sub(wanted + margins.max(1)));
         }
 
         let below = rows(cast.area.bottom(), guide.y);

@@ -90,7 +90,7 @@ impl Traffic {
             flight.from == host(&ends["from"])
                 && flight.to == Some(host(&ends["to"]))
                 && kinds.contains(&packet_kind(flight.kind))
-                && sent.contains(&flight.begins())
+                && sent.contains(&flight.sent.or(flight.read).unwrap_or_default())
         })
     }
 
@@ -99,7 +99,7 @@ impl Traffic {
         // After the cut, TCP may send a packet again, long after the node has.
         let earliest = if t > CUT_AT { self.formed } else { SimTime(now.0 - MAX_PACKET_AGE.0) };
         let kind = label_of(packet).to_lowercase();
-        assert!(self.contains(&packet, &[&kind], earliest..=now), "{packet} at {t}");
+        assert!(self.contains(packet, &[&kind], earliest..=now), "{packet} at {t}");
     }
 
     fn assert_has_carrier(&self, arrow: &Value, t: Dur) {

@@ -115,7 +115,7 @@ impl Scene<'_> {
     pub(super) fn last_to_refuse(&self) -> Option<BTreeSet<HostId>> {
         let Situation::Won { victim, .. } = self.situation() else { return None };
         let failover = self.failover()?;
-        let promoted = failover.last_phase_end();
+        let promoted = failover.promoted;
         let outage = self.account.outage_of(HostId::new(victim), failover.began, promoted)?;
         let is_refusal = |cause: &Cause| cause.reason == Reason::Refuses(Refusal::ClusterDown);
         let late = outage.causes.iter().filter(|(it, span)| is_refusal(it) && span.to >= promoted);

@@ -69,6 +69,9 @@ impl Scene<'_> {
             Some(time) => {
                 tr!("{change}, after an outage of {time}.", "{change}，服务中断了 {time}。")
             }
+            None if self.has_outage_between(failover.began, failover.promoted) => {
+                self.sentence(&change)
+            }
             None => tr!("{change}, with no outage.", "{change}，服务没有中断。"),
         })
     }

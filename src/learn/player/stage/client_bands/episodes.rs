@@ -164,7 +164,8 @@ impl Scene<'_> {
     }
 }
 
-/// Failures that go on after these times get a band of their own, which shows that the loss is over.
+/// Failures that go on after these times get a band of their own, which shows that the loss is
+/// over.
 fn ends_of_long_losses(writes: &[HarmOverTime], window: TimeRange) -> Vec<SimTime> {
     let mut ends = Vec::new();
     for (time, harm) in writes {

@@ -54,16 +54,18 @@ impl Scene<'_> {
         }
     }
 
-    /// Each shorter form leaves out the least of the harms.
+    /// Each shorter form leaves out the least of the harms, and says so if there is room.
     fn harm_forms(&self, clients: &[usize], harm: Harm, is_open: bool) -> Vec<String> {
         let parts = self.harm_parts(clients, harm);
         let mut forms = Vec::new();
         if is_open {
             forms.push(tr!(self.lang, "{} so far", "至今 {}", parts.join(" · ")));
         }
-        for count in (1..=parts.len()).rev() {
-            forms.push(parts[..count].join(" · "));
+        forms.push(parts.join(" · "));
+        for count in (1..parts.len()).rev() {
+            forms.push(parts[..count].join(" · ") + " · …");
         }
+        forms.extend(parts.first().filter(|_| parts.len() > 1).cloned());
         forms
     }
 

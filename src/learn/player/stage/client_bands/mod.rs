@@ -77,8 +77,8 @@ impl Scene<'_> {
         self.bands_with_losses(clients, self.until_now(time.start, time.end), &losses, cue)
     }
 
-    /// Returns when the replacement of `victim` at `promoted` last lost a write, and how many it has
-    /// lost so far. Typed writes are included.
+    /// Returns when the replacement of `victim` at `promoted` last lost a write, and how many it
+    /// has lost so far. Typed writes are included.
     pub(super) fn lost_by_failover(
         &self,
         victim: usize,

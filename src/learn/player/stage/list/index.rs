@@ -116,7 +116,11 @@ impl EventIndex {
             | Fact::LinkHealed { .. }
             | Fact::DiskFreed
             | Fact::ErrorUnset { .. }
-            | Fact::Command { .. } => self.refused.values_mut().for_each(|it| *it = true),
+            | Fact::Command { .. } => {
+                for is_repaired in self.refused.values_mut() {
+                    *is_repaired = true;
+                }
+            }
             _ => {}
         }
         true

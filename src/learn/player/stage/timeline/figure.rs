@@ -102,7 +102,8 @@ impl FailoverLayout {
                     stop = self.spacing.push(Some(at), requests.any(|request| request.at == at));
                 }
                 bands[index].1 = Some(stop);
-                // A client's loss belongs below the state that has caused it, however brief that was.
+                // A client's loss belongs below the state that has caused it, however brief that
+                // was.
                 if self.groups[lane].part == Part::Client && !hides && index > 0 {
                     let first = self.spacing.around(SimTime(at.0.saturating_sub(together.0))).end;
                     let is_later = bands[index - 1].1 < Some(first);

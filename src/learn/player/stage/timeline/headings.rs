@@ -65,13 +65,10 @@ impl Scene<'_> {
             Dur::ZERO => short.clone(),
             _ => tr!(lang, "{short} in {}", "{short}，用时 {}", about(length)),
         };
-        let has_any_outage = self
-            .account
-            .outages
-            .iter()
-            .any(|it| it.span.to >= began && it.span.from <= promotion.at);
         let outage = match story.outage {
-            None if !has_any_outage => tr!(lang, "no outage", "没有中断"),
+            None if !self.has_outage_between(began, promotion.at) => {
+                tr!(lang, "no outage", "没有中断")
+            }
             Some(outage)
                 if outage.is_over && outage.length().0.abs_diff(length.0) >= MIN_OUTAGE.0 =>
             {
@@ -89,8 +86,9 @@ impl Scene<'_> {
     pub(super) fn search_phrase(&self, story: &Story) -> Option<Phrase> {
         let step = story.first_write.filter(|step| !step.is_over_at(self.now()))?;
         let time = brief(step.length_at(self.now()).filter(|length| *length >= NOTICEABLE)?);
-        let name = Phase::FirstWrite.name().get(self.lang);
-        Some(Phrase::new(format!("{name} {time}…"), Ink::Warn))
+        let name = self.name(story.attempt.promotion?.winner);
+        let text = tr!(self.lang, "no write to {name} for {time}", "{time} 内没有写入 {name}");
+        Some(Phrase::new(text, Ink::Warn))
     }
 
     /// Returns the forms of a step's name, longest first, as of a time. A wide figure numbers them.

@@ -98,6 +98,12 @@ impl<'a, 's> Histories<'a, 's> {
         self.networks.iter().rfind(|network| network.from <= time)
     }
 
+    /// Returns when a host's network has ceased to have a fault, after a time at which it had it.
+    pub fn end_of(&self, fault: &Fault, host: usize, after: SimTime) -> Option<SimTime> {
+        let mut later = self.networks.iter().filter(|network| network.from > after);
+        later.find(|network| !network.faults_of(host).contains(fault)).map(|network| network.from)
+    }
+
     pub fn of(&self, node: usize) -> History {
         let from = *self.time.start();
         let inputs = self.inputs(node);

@@ -8,12 +8,14 @@ use super::parts::{columns, first_fitting};
 use super::state::{Activity, Fault, State};
 use super::{Band, FigureRoom, Lane, LaneSpan, Story, Tone, WIDE};
 use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
+use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_clock};
 use crate::learn::player::text::about;
 use crate::scenario::lesson::pointer::Pointer;
-use engine::base::{Localized, SimTime, localized, tr};
+use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::service::MIN_OUTAGE;
 
+/// A client's band that lasts this much longer than a fault says when that ended.
+const LONG_AFTER_HEALING: Dur = Dur::secs(1);
 /// More hosts are counted instead of named.
 const MAX_NAMES: usize = 2;
 /// The most characters of a lane's name.
@@ -241,9 +243,11 @@ impl Scene<'_> {
                 role = self.client_activity(&group.hosts);
             }
         } else if count > MAX_NAMES || columns(&name) > room {
-            name = tr!(self.lang, "{count}", "{count} 个");
+            name = count.to_string();
+            role = tr!(self.lang, "{role}", "个{role}");
             let is_rest = groups.iter().filter(|other| other.part == group.part).count() > 1;
-            let others = tr!(self.lang, "others", "其他");
+            // Chinese has no plural that could say "others" after a number.
+            let others = if self.lang == Lang::En { "others".into() } else { role.clone() };
             let roles = if is_rest { [others, role] } else { [role, others] };
             role = first_fitting(roles, room.saturating_sub(columns(&name) + 1));
         }
@@ -267,8 +271,8 @@ impl Scene<'_> {
         if count == 1 { one } else { several }.get(self.lang)
     }
 
-    /// Returns the bands of a lane. If nodes share it, a band begins when the first of them takes up
-    /// its activity, and names those that have done so by its end.
+    /// Returns the bands of a lane. If nodes share it, a band begins when the first of them takes
+    /// up its activity, and names those that have done so by its end.
     pub(super) fn node_bands(
         &self,
         nodes: &[usize],
@@ -383,6 +387,11 @@ impl Scene<'_> {
             let mut word = self.fault_forms(fault).pop().unwrap_or_default();
             if clients.iter().any(|&other| !network.faults_of(other).contains(fault)) {
                 word = format!("{} {word}", self.name(client));
+            }
+            let healed = histories.end_of(fault, client, network.from);
+            if let Some(healed) = healed.filter(|at| *at + LONG_AFTER_HEALING < end) {
+                let time = format_clock(self.relative(healed));
+                word = tr!(self.lang, "{word} until {time}", "{time} 前{word}");
             }
             let longer = band.label.forms.iter().map(|form| format!("{word}{AND}{form}"));
             band.label.forms = longer.chain(band.label.forms.iter().cloned()).collect();

@@ -157,7 +157,8 @@ impl EventReader<'_, '_> {
         })
     }
 
-    /// A sentinel that hears from the master again clears SDOWN, and then ODOWN in the same instant.
+    /// A sentinel that hears from the master again clears SDOWN, and then ODOWN in the same
+    /// instant.
     fn still_suspects(&self) -> bool {
         self.last_time(self.host, Activity::Hears(self.victim)) != Some(self.event.at)
     }

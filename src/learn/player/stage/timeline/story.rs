@@ -21,7 +21,8 @@ const SENTINEL_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::Votes, Phase::Promotion];
 /// If clients wait for less than this after the promotion, only their lane shows it.
 pub(super) const NOTICEABLE: Dur = Dur::secs(1);
-/// A sentinel goes on with a failover until it hears of the promotion. It is followed for this long.
+/// A sentinel goes on with a failover until it hears of the promotion. It is followed for this
+/// long.
 const SENTINEL_NEWS_TIME: Dur = Dur::secs(5);
 
 /// A master that has been replaced, or would have to be.
@@ -134,10 +135,10 @@ impl Scene<'_> {
             let is_foreseen = attempts.iter().any(|it| it.victim == victim && self.is_open(it));
             if !is_foreseen
                 && self.needs_replacing(victim)
-                && let Some(open) = self.progress_without_winner(victim)
-                && !attempts.iter().any(|it| it.has_promoted(victim, open.began))
+                && let Some(began) = self.missed_since(victim)
+                && !attempts.iter().any(|it| it.has_promoted(victim, began))
             {
-                attempts.push(Attempt { victim, began: open.began, promotion: None });
+                attempts.push(Attempt { victim, began, promotion: None });
             }
         }
         attempts.sort_by_key(|attempt| (attempt.began, attempt.victim));
@@ -272,9 +273,9 @@ impl Scene<'_> {
         }
         let foreseen = self.now().max(promotion.at + FIRST_WRITE_FORESEEN).min(self.horizon());
         let written = promotion.milestones.writable.filter(|at| *at <= foreseen);
-        let is_awaited = self.failover().is_some_and(|it| {
-            it.winner == Some(promotion.winner) && it.current == Some(Phase::FirstWrite)
-        });
+        let is_awaited = self
+            .failover()
+            .is_some_and(|it| it.winner == Some(promotion.winner) && it.awaits_first_write);
         if is_awaited || written.is_some_and(|at| at > served) {
             story.first_write = Some(Step::new(Phase::FirstWrite, Some(served), written));
         }

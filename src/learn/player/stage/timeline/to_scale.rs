@@ -118,7 +118,8 @@ impl Scene<'_> {
         }
     }
 
-    /// Returns the faults, the latest first, and then the repairs and times for which they leave room.
+    /// Returns the faults, the latest first, and then the repairs and times for which they leave
+    /// room.
     fn ticks(
         &self,
         axis: Range<SimTime>,
