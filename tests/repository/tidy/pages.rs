@@ -213,6 +213,13 @@ fn the_pictures_of_the_readme_are_up_to_date() {
     let kill = "export sandbox --animation - --at 4s --until 15s --size 100x30 --frames 5";
     let words: Vec<&str> = kill.split(' ').chain(["--do", "kill n1"]).collect();
     page("book/src/images/failover.svg", &printed(&words));
+    for (name, run) in [
+        ("replay", "frozen-master --at 17s"),
+        ("two-runs", "failover --sweep cluster-node-timeout=2s,15s --at 14s"),
+    ] {
+        let line = format!("export {run} --size 100x30 --svg -");
+        page(&format!("book/src/images/{name}.svg"), &printed(&Vec::from_iter(line.split(' '))));
+    }
     let file = "scenarios/cluster/chapter-cluster.toml";
     let size = ["--size", "110x32", "--speed", "2", "--frames", "4"];
     let cast = printed(
