@@ -46,6 +46,8 @@ mod situation;
 mod status;
 mod subject;
 mod tallies;
+#[cfg(test)]
+mod test_player;
 mod timeline;
 mod timers;
 mod transcript;

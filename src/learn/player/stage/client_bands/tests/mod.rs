@@ -5,54 +5,10 @@ mod judge;
 mod stories;
 mod sweep;
 
-use std::path::Path;
-use std::sync::Arc;
-
-use crate::learn::player::branch::Branch;
-use crate::learn::player::stage::{Cue, Scene};
-use crate::scenario::console::{self, Request};
-use crate::scenario::{self, Scenario};
-use engine::base::{Dur, Lang, SimTime};
-use engine::world::plan::{Action, Plan};
-
-/// A run in the player, with the time at which it is shown.
-struct Player {
-    branch: Branch,
-    now: SimTime,
-}
+use crate::learn::player::stage::Cue;
+use crate::learn::player::stage::test_player::{Player, actions_of, parse, pick};
 
 impl Player {
-    fn new(plan: &Arc<Plan>, seed: u64) -> Option<Player> {
-        let mut branch = Branch::new(plan, seed);
-        while !branch.is_formed() {
-            branch.work(SimTime::ZERO, u64::MAX).ok()?;
-        }
-        Some(Player { now: branch.formed_at(), branch })
-    }
-
-    fn of(scenario: &Scenario) -> Player {
-        Player::new(&scenario.plan, scenario.seed).expect("the deployment forms")
-    }
-
-    fn open(name: &str) -> Player {
-        Player::of(&scenario::load(Path::new(name)).expect(name))
-    }
-
-    fn go(&mut self, ms: u64) {
-        self.now = self.branch.formed_at() + Dur::ms(ms);
-        self.branch.prepare(self.now);
-    }
-
-    fn enter(&mut self, line: &str) {
-        let actions = actions_of(line, &self.branch.current_timeline().world().plan);
-        self.branch.act(self.now, actions);
-        self.now = self.branch.current_timeline().now();
-    }
-
-    fn scene(&self) -> Scene<'_> {
-        Scene::new(self.branch.moment(Lang::En))
-    }
-
     /// Returns the longest label of each band of a client, over the whole run so far.
     fn lane(&self, client: &str) -> Vec<String> {
         let scene = self.scene();
@@ -74,18 +30,6 @@ impl Player {
     fn cards(&self) -> Vec<String> {
         let actors = self.scene().stage(&Cue::default()).shards.concat();
         actors.iter().flat_map(|actor| &actor.lines).map(|line| line.forms[0].clone()).collect()
-    }
-}
-
-fn parse(text: &str) -> Scenario {
-    let text = format!("title = 'Test'\n{text}");
-    scenario::parse("test", &text, "".as_ref()).unwrap_or_else(|why| panic!("{why}\n{text}"))
-}
-
-fn actions_of(line: &str, plan: &Plan) -> Vec<Action> {
-    match console::parse(line, plan, 0) {
-        Ok(Request::Do(actions)) => actions,
-        _ => panic!("`{line}` is no action"),
     }
 }
 

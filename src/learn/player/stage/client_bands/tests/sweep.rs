@@ -1,5 +1,5 @@
 use super::judge::{Coverage, judge};
-use super::{Player, actions_of, parse};
+use super::{Player, actions_of, parse, pick};
 use crate::scenario::{Scenario, console::steps::with_steps, library};
 use crate::support::sweep;
 use engine::base::{Dur, Rng};
@@ -31,10 +31,6 @@ const FAULTS: [(&str, &str); 10] = [
     ("#> FLUSHALL", "kill #"),
     ("#> SET b 3", "#> INCR b"),
 ];
-
-fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    choices[rng.below(choices.len() as u32) as usize]
-}
 
 /// Returns console lines with their times in milliseconds, in chronological order.
 fn random_lines(rng: &mut Rng, is_cluster: bool) -> Vec<(u64, String)> {

@@ -3,23 +3,21 @@
 
 mod truth;
 
-use std::sync::Arc;
-
 use rayon::prelude::*;
 
 use super::history::Histories;
 use super::story::StepKind;
 use super::{FigureRoom, Story, TimeFigure, parts::columns};
-use crate::analysis::explain::{RunningPromotions, summary::Summary};
-use crate::learn::player::stage::{Cue, RunMoment, Scene};
-use crate::learn::player::{accounts::Accounts, failovers::update_lanes};
+use crate::analysis::explain::summary::Summary;
+use crate::learn::player::stage::test_player::{Player, parse, pick};
+use crate::learn::player::stage::{Cue, Scene};
 use crate::scenario::console::{self, Request, steps::with_steps};
 use crate::scenario::{Scenario, library};
 use crate::support::sweep;
-use engine::base::{Dur, Lang, Rng, SimTime};
+use engine::base::{Dur, Rng, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::{Level, phase::Phase};
-use engine::world::{World, probe::lanes::Lanes, time_travel::Timeline};
+use engine::world::{World, time_travel::Timeline};
 
 /// Longer runs are judged up to here.
 const LONGEST_RUN: Dur = Dur::secs(60);
@@ -32,15 +30,10 @@ const FURTHER_FAULTS: &str = "kill #, stop #, power-loss #, restart #, start #, 
     pause #, resume #, busy # 2s, cut #, cut # to n1, cut # app, heal, slow # 800ms, clock # +3s, \
     fill-disk #, slow-disk # 200ms";
 
-const CUT_WITH_A_SENTINEL: &str = "title = 't'
-    end = '15s'
+const CUT_WITH_A_SENTINEL: &str = "end = '15s'
     replication.replicas = 2
     sentinel.down-after-milliseconds = 2000
     step = [{ at = '2s', do.cut = { from = ['n1', 's1'] } }]";
-
-fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    choices[rng.below(choices.len() as u32) as usize]
-}
 
 fn random_scenario(seed: u64) -> String {
     let rng = &mut Rng::named(seed, "scenario");
@@ -93,7 +86,7 @@ fn random_scenario(seed: u64) -> String {
             step(timeout + rng.below(timeout), &format!("do.pause = {voters}\nfor = '4s'"));
         }
     }
-    format!("title = 'random'\n{text}")
+    text
 }
 
 fn with_further_faults(text: &str, seed: u64) -> Scenario {
@@ -113,50 +106,20 @@ fn with_further_faults(text: &str, seed: u64) -> Scenario {
     parse(&with_steps(text, &plan, &actions))
 }
 
-fn parse(text: &str) -> Scenario {
-    crate::scenario::parse("t", text, "".as_ref()).unwrap_or_else(|why| panic!("{text}{why}"))
-}
-
-/// A run that has been simulated to its end.
-struct Run {
-    timeline: Timeline,
-    lanes: Lanes,
-    accounts: Accounts,
-    formed: SimTime,
-}
-
-impl Run {
-    fn of(scenario: &Scenario, seed: u64, length: Dur) -> Option<Run> {
-        let mut timeline = Timeline::new(Arc::clone(&scenario.plan), seed, Level::Debug);
-        timeline.form_at_most(u64::MAX)?;
-        let formed = timeline.formed_at()?;
-        let world = timeline.world();
-        let roles = Vec::from_iter(world.node_hosts().map(|node| world.view_role(node)));
-        let mut lanes = Lanes::new(&scenario.plan);
-        lanes.begin(&timeline, formed, &roles);
-        timeline.seek(formed + length);
-        update_lanes(&mut lanes, &mut RunningPromotions::default(), &timeline);
-        Some(Run { timeline, lanes, accounts: Accounts::default(), formed })
+/// Half of the moments are those of main events, because most phases are too short to be hit.
+fn moments(timeline: &Timeline, seed: u64) -> Vec<SimTime> {
+    let rng = &mut Rng::named(seed, "moments");
+    let formed = timeline.formed_at().expect("the deployment has formed");
+    let main = timeline.record().iter().filter(|it| it.fact.level() == Level::Headline);
+    let mut times = Vec::from_iter(main.map(|event| event.at));
+    times.retain(|at| formed < *at && *at < timeline.now());
+    times.push(timeline.now());
+    let length = timeline.now().since(formed);
+    let mut moments = Vec::new();
+    for _ in 0..MOMENTS / 2 {
+        moments.extend([pick(rng, &times), formed + Dur(rng.below64(length.0 + 1))]);
     }
-
-    fn scene(&self) -> Scene<'_> {
-        let Run { timeline, lanes, accounts, .. } = self;
-        Scene::new(RunMoment { timeline, lanes, accounts, lang: Lang::En })
-    }
-
-    /// Half of the moments are those of main events, because most phases are too short to be hit.
-    fn moments(&self, seed: u64) -> Vec<SimTime> {
-        let rng = &mut Rng::named(seed, "moments");
-        let main = self.timeline.record().iter().filter(|it| it.fact.level() == Level::Headline);
-        let mut times = Vec::from_iter(main.map(|event| event.at).filter(|at| *at > self.formed));
-        times.push(self.timeline.now());
-        let length = self.timeline.now().since(self.formed);
-        let mut moments = Vec::new();
-        for _ in 0..MOMENTS / 2 {
-            moments.extend([pick(rng, &times), self.formed + Dur(rng.below64(length.0 + 1))]);
-        }
-        moments
-    }
+    moments
 }
 
 #[derive(Debug, Default)]
@@ -219,20 +182,20 @@ impl Verdict {
 
 fn judge_run(scenario: &Scenario, seed: u64) -> Verdict {
     let mut verdict = Verdict::default();
-    let Some(mut run) = Run::of(scenario, seed, scenario.script.end.min(LONGEST_RUN)) else {
-        return verdict;
-    };
-    let moments = run.moments(seed);
-    let worlds = Vec::from_iter(moments.iter().map(|&at| run.timeline.world_at(at)));
-    let scene = run.scene();
+    let Some(mut player) = Player::new(&scenario.plan, seed) else { return verdict };
+    player.go(scenario.script.end.min(LONGEST_RUN).as_ms());
+    let timeline = player.branch.current_timeline();
+    let moments = moments(timeline, seed);
+    let worlds = Vec::from_iter(moments.iter().map(|&at| timeline.world_at(at)));
+    let scene = player.scene();
     verdict.judge_past(&scene, None, &worlds);
     for attempt in scene.attempts() {
         verdict.judge_past(&scene, Some(&scene.tell(attempt)), &worlds);
     }
     drop(scene);
-    for at in [run.timeline.now(), moments[0], moments[1]] {
-        run.timeline.seek(at);
-        let scene = run.scene();
+    for at in [player.now, moments[0], moments[1]] {
+        player.branch.prepare(at);
+        let scene = player.scene();
         for room in [SMALL, LARGE] {
             let cue = Cue { room, ..Cue::default() };
             verdict.judge_figure(&scene, &scene.time_figure(&cue).expect("a figure"), room);
@@ -314,15 +277,15 @@ fn assert_phases_add_up(story: &Story, summary: &Summary, world: &World) {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn phases_are_those_of_explain() {
-    let length = Dur::secs(20);
     let mut stories = Vec::new();
     for seed in sweep::choose(1..=50, 1..=200) {
         let scenario = parse(&random_scenario(seed));
-        let run = Run::of(&scenario, seed, length).expect("it forms");
+        let mut player = Player::new(&scenario.plan, seed).expect("it forms");
+        player.go(20_000);
         let mut other_run = World::new(scenario.plan, seed, Level::Debug);
-        other_run.run_until(run.formed + length);
+        other_run.run_until(player.now);
         let summary = Summary::of(&other_run);
-        let scene = run.scene();
+        let scene = player.scene();
         let attempts = scene.attempts();
         let replaced = attempts.iter().filter(|attempt| attempt.promotion.is_some());
         assert_eq!(replaced.count(), summary.failovers.len(), "seed {seed}");
