@@ -29,16 +29,11 @@ pub(crate) fn labelled(label: &str, value: &str, lang: Lang) -> String {
     tr!(lang, "{label}: {value}", "{label}：{value}")
 }
 
-/// Formats a measured number with its unit.
-pub fn with_unit(measure: &Measure, n: &dyn std::fmt::Display, lang: Lang) -> String {
-    measure.with_unit(n, lang)
-}
-
 /// Formats an answer to a question. Returns `None` if it is not one of the choices.
 pub fn answer(prediction: &Prediction, truth: Truth, lang: Lang) -> Option<String> {
     match (&prediction.answer, truth) {
         (Answer::Choice(all), Truth::Choice(i)) => all.get(i).map(|c| c.text.get(lang).to_string()),
-        (Answer::Number { measure, .. }, Truth::Number(n)) => Some(with_unit(measure, &n, lang)),
+        (Answer::Number { measure, .. }, Truth::Number(n)) => Some(measure.with_unit(&n, lang)),
         _ => None,
     }
 }
@@ -48,7 +43,7 @@ pub fn tolerance(measure: &Measure, near: u64, lang: Lang) -> String {
     if near == 0 {
         return String::new();
     }
-    let margin = with_unit(measure, &near, lang);
+    let margin = measure.with_unit(&near, lang);
     tr!(lang, "(anything within {margin} counts)", "（误差 {margin} 以内算对）")
 }
 

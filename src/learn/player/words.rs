@@ -1,9 +1,8 @@
-//! Translations of terms defined in other modules, such as process states, event topics and
-//! failover phases.
+//! Translations of terms that other modules define.
 
 use engine::base::{Localized, localized};
 use engine::trace::text::Topic;
-use engine::world::probe::view::{HealthLevel, Process};
+use engine::world::probe::view::HealthLevel;
 
 pub const fn health(level: HealthLevel) -> Localized {
     match level {
@@ -14,7 +13,7 @@ pub const fn health(level: HealthLevel) -> Localized {
 }
 
 /// Returns the heading for a folder of built-in scenarios.
-pub(crate) fn folder(name: &str) -> Option<Localized> {
+pub(crate) fn folder_heading(name: &str) -> Option<Localized> {
     Some(match name {
         "lessons" => localized("Lessons", "课程"),
         "cluster" => localized("Cluster: failures, partitions, members", "集群：故障、分区、成员"),
@@ -34,11 +33,6 @@ pub(crate) fn folder(name: &str) -> Option<Localized> {
 /// Whether the lists of the player show a folder. A search also finds those of the maintainers.
 pub(crate) fn is_listed(folder: &str) -> bool {
     !matches!(folder, "hunt" | "debates" | "regressions")
-}
-
-/// Returns a one-word label for a process state.
-pub const fn process(process: Process) -> Localized {
-    process.text()
 }
 
 /// Names the topic of an event.

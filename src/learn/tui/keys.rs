@@ -5,8 +5,9 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::words;
 use engine::base::{Lang, Localized, localized};
+
+pub(super) const SPACE: Localized = localized("space", "空格");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
@@ -99,7 +100,7 @@ impl Key {
 
     pub fn name(self, lang: Lang) -> String {
         match self {
-            Key::Char(' ') => words::SPACE.get(lang).into(),
+            Key::Char(' ') => SPACE.get(lang).into(),
             Key::Char(c) => c.into(),
             Key::Ctrl(c) => format!("^{}", c.to_ascii_uppercase()),
             Key::Plain(KeyCode::Left) => "←".into(),

@@ -18,7 +18,6 @@ pub mod session;
 pub(crate) mod stage;
 pub mod theme;
 pub mod view;
-pub mod words;
 
 pub use crate::learn::player::text;
 pub use model::{Model, Msg, press, update};

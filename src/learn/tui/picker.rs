@@ -9,7 +9,6 @@ use ratatui::crossterm::event::{
 use ratatui::{Frame, layout::Size};
 
 use super::session::{Screen, ScreenRequest};
-use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
 use crate::learn::player::words::is_listed;
 use crate::scenario::lesson::{Lang, Text, course::begins_section};
@@ -52,11 +51,6 @@ impl Entry {
         let number = self.number.map_or(String::new(), |n| n.to_string());
         format!("{number} {} {} {}", self.title.en, self.title.zh, self.name)
     }
-}
-
-/// Returns the display heading for a scenario folder.
-pub fn group(folder: &str) -> Option<Localized> {
-    crate::learn::player::words::folder(folder)
 }
 
 /// A row of the list. Folders are identified by their first entry.

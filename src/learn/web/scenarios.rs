@@ -68,7 +68,7 @@ fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {
     let is_core = lesson.is_some_and(|lesson| course::is_core(lesson.order));
     json!({
         "name": name,
-        "group": section.or(words::folder(folder)).map_or(folder, |heading| heading.get(lang)),
+        "group": section.or(words::folder_heading(folder)).map_or(folder, |heading| heading.get(lang)),
         "core": is_core.then(|| course::core_legend(lang)),
         "isListed": words::is_listed(folder),
         "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),

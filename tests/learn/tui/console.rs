@@ -78,7 +78,10 @@ fn received(model: &Model) -> Vec<String> {
     let mut all = Vec::new();
     for event in model.record() {
         if let Fact::Command { text, reply } = &event.fact {
-            all.push(format!("{}> {text}: {reply}", model.host_name(event.host)));
+            all.push(format!(
+                "{}> {text}: {reply}",
+                model.timeline().names().host_name(event.host)
+            ));
         }
     }
     all

@@ -3,7 +3,7 @@
 use super::card::{Card, LessonInput};
 use super::exercise::{CheckResult, ExerciseAttempt, ExerciseRequest};
 use super::{LessonPath, words};
-use crate::learn::player::answers::{labelled, with_unit};
+use crate::learn::player::answers::labelled;
 use crate::learn::player::ink::Ink;
 use crate::learn::player::text::seconds;
 use crate::scenario::console::steps;
@@ -163,10 +163,10 @@ fn goal_text(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> Str
         }
         return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
     };
-    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
+    let line = labelled(text.trim_end_matches(['.', '。']), &measure.with_unit(n, lang), lang);
     match without.and_then(|goal| goal.number.as_ref()) {
         Some((_, before)) if before != n => {
-            let before = with_unit(measure, before, lang);
+            let before = measure.with_unit(before, lang);
             tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
         }
         _ => line,

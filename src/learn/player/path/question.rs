@@ -2,7 +2,7 @@
 
 use super::card::{Card, CardBlock, CardChoice, LessonInput, pieces};
 use super::{LessonPath, words};
-use crate::learn::player::answers::{answer, tolerance, with_unit};
+use crate::learn::player::answers::{answer, tolerance};
 use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::exam::{Truth, replay};
 use crate::scenario::lesson::{Answer, Prediction};
@@ -85,7 +85,7 @@ impl LessonPath {
                 card.blocks.push(CardBlock::Choices { choices, highlighted: self.highlighted });
             }
             Answer::Number { measure, near } => {
-                let unit = with_unit(measure, &"", lang);
+                let unit = measure.with_unit(&"", lang);
                 let after = format!("{unit} {}", tolerance(measure, *near, lang)).trim().into();
                 card.blocks.push(CardBlock::Field {
                     text: self.typed.clone(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::hosts::StageHost;
 use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
-use crate::learn::player::{ink::Ink, words};
+use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{localized, tr};
 use engine::world::probe::view::Process;
@@ -67,8 +67,7 @@ impl Scene<'_> {
                 ..self.bare_actor(node, ActorKind::NotStarted, cue)
             };
         }
-        let role =
-            if process.is_down() { localized("down", "宕机") } else { words::process(process) };
+        let role = if process.is_down() { localized("down", "宕机") } else { process.text() };
         Actor {
             role: role.get(self.lang).to_string(),
             ink: Ink::Bad,

@@ -1,7 +1,7 @@
 //! What is unusual about a server, in a word or two that name no other node.
 
 use super::{AtRisk, Phrase, Scene};
-use crate::learn::player::{ink::Ink, words};
+use crate::learn::player::ink::Ink;
 use engine::base::tr;
 use engine::world::probe::view::{Opinion, Process};
 
@@ -29,7 +29,7 @@ impl Scene<'_> {
             process if process.is_down() => {
                 Some(Phrase::new(tr!(self.lang, "down", "宕机"), Ink::Bad))
             }
-            process => Some(Phrase::new(words::process(process).get(self.lang), Ink::Warn)),
+            process => Some(Phrase::new(process.text().get(self.lang), Ink::Warn)),
         }
     }
 

@@ -1,14 +1,10 @@
 //! Line breaking for screens.
 
 use crate::support::report;
+pub use crate::support::report::wrap::width;
 
 /// How much further than its line a continuation is indented.
 const HANGING_INDENT: usize = 2;
-
-/// Returns the width of `text` in columns.
-pub fn width(text: &str) -> usize {
-    report::wrap::width(text)
-}
 
 /// Wraps text to at most `room` columns, with an empty line between paragraphs.
 pub fn wrap(text: &str, room: usize) -> Vec<String> {

@@ -4,9 +4,8 @@ use super::{Model, time::SeekGoal};
 use crate::learn::player::coach::Coach;
 use crate::learn::player::connection::PromptConnection;
 use crate::learn::player::{adviser, slot_lookup};
-use crate::learn::tui::words::localized;
 use crate::scenario::console::{self, Request, checks, files, shell, steps};
-use engine::base::{Error, Id, SimTime, error, text};
+use engine::base::{Error, Id, SimTime, error, localized, text};
 use engine::trace::HostId;
 use engine::world::{plan::Action, probe::view::Process};
 
@@ -136,7 +135,7 @@ impl Model {
         self.forget_outdated_comparison();
         let now = self.now();
         self.branches.act(now, actions);
-        self.derived.invalidate();
+        self.is_derived_current = false;
     }
 
     /// Rewinds to just before the user's last action.

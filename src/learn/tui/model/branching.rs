@@ -2,7 +2,7 @@
 
 use super::Model;
 use crate::learn::player::branch::Branch;
-use crate::learn::tui::words::{self, localized};
+use engine::base::{localized, tr};
 use engine::world::time_travel::Timeline;
 
 impl Model {
@@ -30,7 +30,11 @@ impl Model {
             return None;
         }
         let name = self.branch().name(self.lang);
-        Some(if name.is_empty() { self.say(words::AS_WRITTEN).into() } else { name })
+        Some(if name.is_empty() {
+            tr!(self.lang, "the original run", "原来的运行")
+        } else {
+            name
+        })
     }
 
     /// Switches to another branch, keeping the current time.
@@ -38,7 +42,7 @@ impl Model {
         let now = self.now();
         self.branches.switch_to(index);
         self.drop_advice();
-        self.derived.invalidate();
+        self.is_derived_current = false;
         self.seek(now);
     }
 

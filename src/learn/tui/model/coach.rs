@@ -62,7 +62,7 @@ impl Model {
             CoachKey::Starts(goal) => self.notify(text!("Your goal: {goal}", "你的目标：{goal}")),
             CoachKey::Runs(line) => self.tell_coach(&line),
         }
-        self.derived.invalidate();
+        self.is_derived_current = false;
         true
     }
 

@@ -11,9 +11,8 @@ use crate::learn::player::comparison::{
 };
 use crate::learn::player::{branches::Branches, outline::Outline, stage::FigureRoom};
 use crate::learn::tui::keys::{self, Action};
-use crate::learn::tui::words::localized;
 use crate::scenario::vary::Setting;
-use engine::base::{Dur, SimTime};
+use engine::base::{Dur, SimTime, localized};
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct WayBack {
@@ -45,7 +44,7 @@ impl PairedPlayer for Model {
         while let Some(key) = self.playback.next_key() {
             next.playback.queue_key(key);
         }
-        next.derived.invalidate();
+        next.is_derived_current = false;
     }
 }
 
@@ -84,7 +83,7 @@ impl Model {
             }
             self.playback.awaited = None;
             self.drop_advice();
-            self.derived.invalidate();
+            self.is_derived_current = false;
         } else {
             self.notify(localized(
                 "There is nothing to compare yet. Change something first.",

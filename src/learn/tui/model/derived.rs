@@ -10,20 +10,6 @@ const MAX_EVENTS_AHEAD: u64 = 2_000_000;
 /// This long before its end, any replay has to find out whether it goes on.
 const NEAR_END: Dur = Dur::secs(2);
 
-/// Records which of the derived data is up to date.
-#[derive(Default)]
-pub(super) struct Derived {
-    /// Whether nothing has changed since the last frame.
-    is_current: bool,
-}
-
-impl Derived {
-    /// Requests an update before the next frame.
-    pub(super) fn invalidate(&mut self) {
-        self.is_current = false;
-    }
-}
-
 impl Model {
     /// Whether there is work that the user isn't waiting for.
     pub(super) fn has_background(&self) -> bool {
@@ -76,15 +62,15 @@ impl Model {
         } else {
             self.collect_advice();
         }
-        self.derived.invalidate();
+        self.is_derived_current = false;
     }
 
     pub(super) fn refresh_derived(&mut self) {
-        if self.derived.is_current {
+        if self.is_derived_current {
             return;
         }
         self.follow_redirection();
-        self.derived.is_current = true;
+        self.is_derived_current = true;
         if self.is_comparing() {
             self.align_compared_runs();
             return;

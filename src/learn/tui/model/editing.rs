@@ -77,7 +77,7 @@ impl Model {
         if self.is_comparing() {
             return;
         }
-        self.derived.invalidate();
+        self.is_derived_current = false;
         self.coach.close_menu();
         self.note = None;
         if pasted.len() > MAX_PASTED_BYTES

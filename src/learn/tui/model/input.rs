@@ -7,7 +7,7 @@ use crate::learn::tui::keys::{self, Action};
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
-        self.derived.invalidate();
+        self.is_derived_current = false;
         if self.is_comparing() && self.overlay.is_none() {
             self.comparison_key(key);
             return;

@@ -29,6 +29,6 @@ impl Model {
         self.node = other.node;
         self.selection.clone_from(&other.selection);
         self.note.clone_from(&other.note);
-        self.derived.invalidate();
+        self.is_derived_current = false;
     }
 }

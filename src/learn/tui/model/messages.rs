@@ -48,7 +48,7 @@ pub fn update(m: &mut Model, msg: Msg) {
         }
         Msg::Term(TermEvent::Resize(w, h)) => {
             m.size = (w, h);
-            m.derived.invalidate();
+            m.is_derived_current = false;
         }
         Msg::Term(TermEvent::Paste(text)) => m.paste(&text),
         Msg::Term(_) => {}

@@ -47,7 +47,6 @@ pub use overlay::Overlay;
 
 use advice::AdviceState;
 use comparison::WayBack;
-use derived::Derived;
 use history::LineHistory;
 use narration::Narration;
 use picture::StagePicture;
@@ -118,7 +117,8 @@ pub struct Model {
     history: LineHistory,
     prompt: Prompt,
     connection: PromptConnection,
-    derived: Derived,
+    /// Whether nothing has changed since the last frame.
+    is_derived_current: bool,
     advice: AdviceState,
     picture: StagePicture,
 }
@@ -176,7 +176,7 @@ impl Model {
             history: LineHistory::default(),
             prompt: Prompt::default(),
             connection: PromptConnection::default(),
-            derived: Derived::default(),
+            is_derived_current: false,
             advice: AdviceState::default(),
             picture: StagePicture::default(),
             narration: Narration::default(),

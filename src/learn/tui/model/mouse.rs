@@ -10,7 +10,7 @@ use engine::base::Dur;
 
 impl Model {
     pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
-        self.derived.invalidate();
+        self.is_derived_current = false;
         let at = Position { x: mouse.column, y: mouse.row };
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(at),

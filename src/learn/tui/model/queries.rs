@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use super::Model;
 use crate::learn::player::text;
 use engine::base::{Dur, SimTime};
-use engine::trace::{Event, HostId};
+use engine::trace::Event;
 use engine::world::time_travel::Timeline;
 
 impl Model {
@@ -43,10 +43,6 @@ impl Model {
 
     pub fn node_name(&self, i: usize) -> &str {
         &self.timeline().world().plan.nodes[i].name
-    }
-
-    pub fn host_name(&self, host: HostId) -> &str {
-        self.timeline().world().names.host_name(host)
     }
 
     /// Returns the area of the screen without a lesson's card.

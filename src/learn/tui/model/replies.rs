@@ -47,7 +47,7 @@ impl Model {
 
     pub(super) fn close_replies(&mut self) {
         self.replies = Replies::default();
-        self.derived.invalidate();
+        self.is_derived_current = false;
     }
 
     pub(super) fn scroll_replies(&mut self, towards: Towards) {

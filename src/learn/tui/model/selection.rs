@@ -88,7 +88,7 @@ impl Model {
     /// Shows the beliefs of a node or a client, or the truth.
     pub fn look_through(&mut self, host: Option<usize>) {
         self.selection.eyes = host;
-        self.derived.invalidate();
+        self.is_derived_current = false;
     }
 
     pub fn select(&mut self, node: usize) {

@@ -3,9 +3,8 @@
 use super::{Model, narration::MIN_READING_TIME};
 use crate::learn::player::stage::rewind_to_command;
 use crate::learn::player::text::parse_time;
-use crate::learn::tui::words::localized;
 use crate::scenario::console;
-use engine::base::{Dur, Error, SimTime, text};
+use engine::base::{Dur, Error, SimTime, localized, text};
 use engine::world::plan::Action;
 
 /// ← and → move by one second, or in a long run by this fraction of it.
@@ -151,7 +150,7 @@ impl Model {
             SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             SeekGoal::At(t) => self.run_towards(t, events),
         }
-        self.derived.invalidate();
+        self.is_derived_current = false;
         self.branch_mut().read_trace();
         self.note_foresight();
     }

@@ -7,8 +7,7 @@ use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::learn::player::speed::Speed;
 use crate::learn::player::transcript::{CommandStatus, exchanges};
 use crate::learn::tui::text::about;
-use crate::learn::tui::words::{Localized, localized};
-use engine::base::{Bilingual, Dur, SimTime, text};
+use engine::base::{Bilingual, Dur, Localized, SimTime, localized, text};
 
 /// If a command finishes within this simulated time, its result is shown immediately. Otherwise,
 /// the run plays until it has finished.
@@ -159,7 +158,7 @@ impl Model {
     /// Stops waiting for a command or else empties the console's line, as Ctrl-C does in a shell.
     /// Returns false if there was neither.
     pub(crate) fn cancel_command(&mut self) -> bool {
-        self.derived.invalidate();
+        self.is_derived_current = false;
         if !std::mem::take(&mut self.prompt.waiting).is_empty() {
             return true;
         }

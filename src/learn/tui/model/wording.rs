@@ -1,8 +1,7 @@
 //! Shows texts and notes in the user's language.
 
 use super::Model;
-use crate::learn::tui::words::Localized;
-use engine::base::Bilingual;
+use engine::base::{Bilingual, Localized};
 
 impl Model {
     /// Returns the text in the user's language.

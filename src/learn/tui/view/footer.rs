@@ -5,8 +5,8 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{clear, prompt, put, put_line};
 use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::words::{self, Localized, localized};
-use crate::learn::tui::{model::Model, stage, theme::Ink};
+use crate::learn::tui::{keys::SPACE, model::Model, stage, theme::Ink};
+use engine::base::{Localized, localized};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, mut area: Rect) {
     if m.is_comparing() {
@@ -26,7 +26,7 @@ fn comparison_keys(m: &Model, frame: &mut Frame<'_>, row: Rect) {
     let mut keys = vec![
         key("enter", localized("next", "下一步")),
         key("←→", localized("seek", "前后")),
-        key(m.say(words::SPACE), if m.playing { words::PAUSE } else { words::PLAY }),
+        play_key(m),
         key("1 2", localized("open one run", "打开单次运行")).essential(),
     ];
     if m.has_run_to_return_to() {
@@ -37,6 +37,11 @@ fn comparison_keys(m: &Model, frame: &mut Frame<'_>, row: Rect) {
     let line = Line::from(fitting_keys(m, keys, row.width.saturating_sub(2).into()));
     let width = row.width.min(line.width() as u16 - 1);
     put_line(frame, Rect { x: row.right() - width, width, ..row }, 0, line);
+}
+
+pub(super) fn play_key(m: &Model) -> FooterKey {
+    let name = if m.playing { localized("pause", "暂停") } else { localized("play", "播放") };
+    FooterKey::new(m.say(SPACE), m.say(name))
 }
 
 /// Returns the lines of the transient note.

@@ -4,13 +4,13 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{padded, popup, put, put_line, sanitize, shorten, widgets::from_column};
+use crate::learn::player::words::folder_heading;
 use crate::learn::tui::lesson::banner;
 use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::picker::{Entry, List, ListRow, group};
+use crate::learn::tui::picker::{Entry, List, ListRow};
 use crate::learn::tui::theme::Ink;
-use crate::learn::tui::words::{self, Localized, localized};
 use crate::scenario::lesson::course::{self, CORE_SIGN};
-use engine::base::tr;
+use engine::base::{Localized, localized, tr};
 
 /// Minimum screen width for showing the description beside the list.
 pub(in crate::learn::tui) const WIDE: u16 = 110;
@@ -38,18 +38,17 @@ const KEYS: [(&str, Localized); 8] = [
     ("2/3", localized("right predictions", "预测正确的次数")),
 ];
 
-const SEARCHING: [(&str, Localized); 3] = [
-    ("↑ ↓", words::PICK_CHOOSE),
-    ("enter", words::PICK_PLAY),
-    ("esc", localized(" back to the list", " 回到列表")),
-];
+const SELECT: Localized = localized(" select  ", " 选择  ");
+const START: Localized = localized(" start  ", " 开始  ");
+const SEARCHING: [(&str, Localized); 3] =
+    [("↑ ↓", SELECT), ("enter", START), ("esc", localized(" back to the list", " 回到列表"))];
 const CHOOSING: [(&str, Localized); 6] = [
-    ("↑ ↓", words::PICK_CHOOSE),
-    ("enter", words::PICK_PLAY),
+    ("↑ ↓", SELECT),
+    ("enter", START),
     ("/", localized(" search  ", " 搜索  ")),
     ("?", localized(" help  ", " 帮助  ")),
     ("esc", localized(" back  ", " 返回  ")),
-    ("q", words::PICK_QUIT),
+    ("q", localized(" quit", " 退出")),
 ];
 
 pub fn draw(list: &List, frame: &mut Frame<'_>) {
@@ -117,7 +116,7 @@ fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
     let ink = if chosen { Ink::Strong } else { Ink::Text };
     let name_of = |first: usize| {
         let folder = list.entries[first].folder();
-        group(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
+        folder_heading(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
     };
     match list.rows[index] {
         ListRow::Head(first) => {

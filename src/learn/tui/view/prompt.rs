@@ -4,12 +4,11 @@ use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::footer::{FooterKey, fitting_keys};
+use super::footer::{FooterKey, fitting_keys, play_key};
 use super::{put_line, shorten, width};
-use crate::learn::tui::words::{self, Localized, localized};
 use crate::learn::tui::{model::Model, theme::Ink};
 use crate::scenario::{console, lesson::main_figure::MainFigure};
-use engine::base::{Lang, tr};
+use engine::base::{Lang, Localized, localized, tr};
 
 /// With less room beside the line, there is no help.
 const MIN_HELP_WIDTH: usize = 12;
@@ -104,7 +103,7 @@ fn keys(m: &Model) -> Vec<FooterKey> {
     if m.coach.offers_review() && !m.has_rows() {
         keys.push(key("^R", localized("review", "复盘")));
     }
-    keys.push(key(m.say(words::SPACE), if m.playing { words::PAUSE } else { words::PLAY }));
+    keys.push(play_key(m));
     keys.push(key("?", localized("help", "帮助")).essential());
     keys.push(key("^C", localized("quit", "退出")).essential());
     keys

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Cell, ListFigure, ListRow, cell, plain};
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
-use crate::learn::player::{ink::Ink, words};
 use crate::support::report::wrap::width;
 use engine::base::{Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
@@ -177,7 +177,7 @@ impl Scene<'_> {
             }
             Process::Up => Span::new(tr!(self.lang, "up", "运行"), Ink::Text),
             process if process.is_down() => Span::new(tr!(self.lang, "down", "宕机"), Ink::Bad),
-            process => Span::new(words::process(process).get(self.lang), Ink::Bad),
+            process => Span::new(process.text().get(self.lang), Ink::Bad),
         }
     }
 

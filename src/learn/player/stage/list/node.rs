@@ -2,7 +2,7 @@
 
 use super::{ListFigure, ListRow, cell, plain};
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
-use crate::learn::player::{ink::Ink, text::about, words};
+use crate::learn::player::{ink::Ink, text::about};
 use crate::support::report::{grouped, wrap::width};
 use engine::base::{Dur, Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
@@ -102,7 +102,7 @@ impl Scene<'_> {
         let host = &self.world.hosts[HostId::new(node)];
         let process = self.node(node).process;
         let ink = if process == Process::Up { Ink::Good } else { Ink::Bad };
-        let mut facts = vec![Span::new(words::process(process).get(lang), ink)];
+        let mut facts = vec![Span::new(process.text().get(lang), ink)];
         facts.push(fact(spec.addr().to_string()));
         if spec.conf.cluster_enabled {
             facts.push(fact(tr!(lang, "bus port {}", "总线端口 {}", spec.cport())));
