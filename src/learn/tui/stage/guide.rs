@@ -67,8 +67,14 @@ fn sentences(m: &Model, scene: &Scene<'_>, stage: &StageFrame) -> Vec<Span> {
     if let Some(replay) = m.coach.replay_caption(m.lang) {
         sentences.insert(0, replay);
         sentences.truncate(Guide::SENTENCES);
-    } else if sentences.len() == 1 && m.narration().is_none() && m.eyes().is_none() {
-        sentences.extend(invitation(m, scene).map(|text| Span::new(text, Ink::Voice)));
+    } else if (sentences.len() == 1 || sentences.last() == scene.nothing_lost().as_ref())
+        && m.narration().is_none()
+        && m.eyes().is_none()
+        && let Some(text) = invitation(m, scene)
+    {
+        // A note takes the row of the second sentence.
+        sentences.truncate(if m.note.is_some() { 1 } else { Guide::SENTENCES });
+        sentences.push(Span::new(text, Ink::Voice));
     }
     sentences
 }

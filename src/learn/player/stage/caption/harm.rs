@@ -107,7 +107,7 @@ impl Scene<'_> {
     }
 
     /// Says that a failover, an outage or a partition is over, and has lost nothing.
-    pub(super) fn nothing_lost(&self) -> Option<Span> {
+    pub(crate) fn nothing_lost(&self) -> Option<Span> {
         let has_healed = LastAction::of(self.world, |_| true)
             .is_some_and(|last| matches!(last.action, Action::Heal { .. }));
         let is_over = self.has_recovered() || self.situation() == Situation::Restored || has_healed;

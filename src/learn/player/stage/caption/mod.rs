@@ -29,8 +29,8 @@ use engine::world::probe::view::HealthLevel;
 
 /// The caption of a moment. It suits the terminal and the page, so it names no key or button.
 pub(crate) struct Guide {
-    /// At most [`Guide::SENTENCES`] besides a narration. After a single one, a screen may suggest
-    /// what to try.
+    /// At most [`Guide::SENTENCES`] besides a narration. After a single one, or one that says
+    /// that nothing was lost, a screen may suggest what to try.
     pub sentences: Vec<Span>,
     /// Whether nothing has happened, and the sentence only says what the picture shows.
     pub is_introduction: bool,
