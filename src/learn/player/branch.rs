@@ -167,10 +167,6 @@ impl Branch {
         self.timelines.ahead.actions()
     }
 
-    pub fn is_cluster(&self) -> bool {
-        self.timelines.ahead.world().is_cluster()
-    }
-
     pub fn is_formed(&self) -> bool {
         self.timelines.ahead.formed_at().is_some()
     }

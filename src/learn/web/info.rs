@@ -27,7 +27,7 @@ impl Session {
             "model": MODEL,
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
-            "cluster": self.branch().is_cluster(),
+            "cluster": self.branch().timeline().world().is_cluster(),
             "sentinels": self.plan.has_sentinels(),
             "nodes": self.plan.nodes.iter().map(|node| &node.name).collect::<Vec<_>>(),
             "clients": self.plan.clients.iter().map(|client| &client.name).collect::<Vec<_>>(),

@@ -91,7 +91,7 @@ impl Session {
             Request::Save(file) => Ok(json!({"save": file})),
             Request::Steps => Ok(json!({"print": self.actions_as_steps().trim()})),
             Request::Help => {
-                let help = console::help(self.branch().is_cluster(), lang);
+                let help = console::help(self.branch().timeline().world().is_cluster(), lang);
                 Ok(json!({"print": help.join("\n")}))
             }
         }

@@ -21,9 +21,9 @@ const DESCRIPTIONS: &[&str] = &[
     "src/engine/world/probe/view.rs",
 ];
 
-/// Tests, and files whose texts only the command line prints.
+/// Files whose texts only the command line prints.
 const EXEMPT_PATHS: &[&str] =
-    &["src/learn/tui/lesson/walk.rs", "src/learn/tui/picture/animation.rs", "src/learn/web/tests"];
+    &["src/learn/tui/lesson/walk.rs", "src/learn/tui/picture/animation.rs"];
 /// Tests, and items with texts for JSON or for the book.
 const EXEMPT_ITEMS: &[&str] =
     &["Phase::key", "WRITE_COUNTS", "WritesWanted::stored_text", "reference_markdown", "tests"];
@@ -176,7 +176,7 @@ fn is_punct(token: &TokenTree, wanted: char) -> bool {
 fn texts_of_call(callee: &str, arguments: Vec<Text>) -> Vec<Text> {
     let has_translation = arguments.iter().any(|text| has_chinese(&text.value));
     match callee {
-        "localized" | "localized!" | "Localized" | "said" => {
+        "localized" | "localized!" | "Localized" | "word" => {
             let (mut texts, single): (Vec<_>, Vec<_>) =
                 arguments.into_iter().partition(|text| text.translation.is_some());
             let (pairs, _) = single.as_chunks();
@@ -185,7 +185,7 @@ fn texts_of_call(callee: &str, arguments: Vec<Text>) -> Vec<Text> {
         }
         "tr!" | "text!" | "error!" if has_translation => translated(&arguments),
         // Only the last two texts are a pair. The first is for JSON, or the singular.
-        "worded!" | "noun" => translated(&arguments),
+        "worded!" | "noun" | "counted" => translated(&arguments),
         _ if EXEMPT_CALLS.contains(&callee) => Vec::new(),
         _ => arguments,
     }
@@ -218,7 +218,7 @@ impl Report {
             assert!(!paths.is_empty(), "{source} does not exist");
             for path in paths {
                 let is_exempt = EXEMPT_PATHS.iter().any(|exempt| path.starts_with(exempt));
-                if !is_exempt && !path.ends_with("/tests.rs") {
+                if !is_exempt && !path.contains("/test") {
                     report.add(&path, &texts_in_file(&path, &read(&path)));
                 }
             }

@@ -2,7 +2,7 @@
 
 use super::{Scene, Span};
 use crate::learn::player::{ink::Ink, words};
-use engine::base::tr;
+use engine::base::{localized, tr};
 use engine::world::probe::view::HealthLevel;
 
 impl Scene<'_> {
@@ -10,8 +10,9 @@ impl Scene<'_> {
         let mut spans = vec![self.main_status()];
         let lost = self.totals.lost();
         if lost > 0 {
-            let writes = if lost == 1 { "write" } else { "writes" };
-            let text = tr!(self.lang, "{lost} {writes} lost", "丢失 {lost} 条写入");
+            let en = if lost == 1 { "write" } else { "writes" };
+            let writes = localized(en, "条写入").get(self.lang);
+            let text = tr!(self.lang, "{lost} {writes} lost", "丢失 {lost} {writes}");
             spans.push(Span::new(text, Ink::Bad));
         }
         spans

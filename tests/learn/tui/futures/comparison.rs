@@ -27,8 +27,8 @@ fn sweep(timeouts: [u64; 2], clients: &str) -> Model {
     model
 }
 
-fn seconds(model: &Model) -> f64 {
-    model.relative(model.now()) as f64 / 1e6
+fn time(model: &Model) -> Dur {
+    Dur(model.relative(model.now()) as u64)
 }
 
 /// Returns the first row of the screen that contains `text`.
@@ -94,7 +94,7 @@ fn a_digit_opens_one_run_at_that_time_and_esc_returns() {
     let both = screen(&model);
     for (digit, timeout, way_back) in [("2", 8000, "\u{1b}"), ("1", 1000, "|")] {
         type_keys(&mut model, digit);
-        assert!(!model.is_comparing() && seconds(&model) == 7.0);
+        assert!(!model.is_comparing() && time(&model) == Dur::secs(7));
         assert_eq!(model.timeline().world().plan.nodes[0].conf.cluster_node_timeout, timeout);
         type_keys(&mut model, way_back);
         assert_eq!(screen(&model), both);
@@ -146,7 +146,7 @@ fn branches_are_named_after_the_actions_in_which_they_differ() {
     assert!(row(&model, "The original run ─").ends_with("healthy"));
     assert!(row(&model, "kill n1 at 10.0 s ─").contains("n4 took over"));
     key(&mut model, KeyCode::Esc);
-    assert!(!model.is_comparing() && seconds(&model) == 100.0);
+    assert!(!model.is_comparing() && time(&model) == Dur::secs(100));
 
     ctrl(&mut model, 'z');
     line(&mut model, "n4> CLUSTER FAILOVER");

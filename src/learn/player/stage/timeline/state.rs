@@ -255,7 +255,7 @@ impl Scene<'_> {
             Activity::Running => vec![tr!(lang, "running", "运行中"), tr!(lang, "up", "运行")],
             Activity::Watches(node) => {
                 let word = if is_plural { "watch" } else { "watches" };
-                vec![tr!(lang, "{word} {}", "监控 {}", self.name(node))]
+                vec![format!("{} {}", localized(word, "监控").get(lang), self.name(node))]
             }
             Activity::Hears(node) => {
                 vec![format!("{} {}", verb("hear", "连得上"), self.name(node))]
@@ -310,7 +310,7 @@ impl Scene<'_> {
             }
             Activity::Asks => {
                 let word = verb("ask", "拉票");
-                let long = tr!(lang, "{word} for votes", "{word}");
+                let long = tr!(lang, "{word} for votes", "正在{word}");
                 if self.is_cluster() {
                     return vec![long, word];
                 }

@@ -286,7 +286,8 @@ fn phases_are_those_of_explain() {
         other_run.run_until(player.now);
         let summary = Summary::of(&other_run);
         let scene = player.scene();
-        let attempts = scene.attempts();
+        let mut attempts = scene.attempts();
+        attempts.retain(|attempt| attempt.promotion.is_none_or(|it| it.at <= player.now));
         let replaced = attempts.iter().filter(|attempt| attempt.promotion.is_some());
         assert_eq!(replaced.count(), summary.failovers.len(), "seed {seed}");
         for attempt in attempts {
