@@ -518,7 +518,7 @@ sentences! { SentinelNote, lang names;
 
 /// Returns the name of the host with this id, or the first 8 digits of the id if the host is
 /// unknown. Any other text, such as an address, is returned unchanged.
-pub(super) fn sentinel_name(id: &str, names: &dyn Names) -> String {
+pub(crate) fn sentinel_name(id: &str, names: &dyn Names) -> String {
     let short = || if is_id(id) { id[..8].to_string() } else { id.to_string() };
     names.called_by(id).unwrap_or_else(short)
 }

@@ -5,6 +5,7 @@ use crate::base::Dur;
 use crate::redis::sentinel::Sentinel;
 use crate::redis::sentinel::state::{FailoverState, Group, InstanceFlags, InstanceId};
 use crate::trace::HostId;
+use crate::trace::sentinel::sentinel_name;
 use crate::world::World;
 
 /// A sentinel timeout that is currently counting down, such as `down-after`.
@@ -105,11 +106,6 @@ impl World {
 
     /// Returns the name of the sentinel with this run id, falling back to the first eight
     /// characters of the id.
-    fn sentinel_name(&self, id: &str) -> String {
-        let found = self.sentinels().find(|(_, s)| &*s.myid == id);
-        found.map_or_else(|| id.chars().take(8).collect(), |(h, _)| self.hosts[h].name.clone())
-    }
-
     fn instance_view(&self, sentinel: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
         let instance = &sentinel.instances[id];
         // How long the instance has been silent, which sentinels compare with
@@ -120,7 +116,7 @@ impl World {
             s_down: instance.has_any(InstanceFlags::S_DOWN),
             o_down: instance.has_any(InstanceFlags::O_DOWN),
             agrees: instance.has_any(InstanceFlags::MASTER_DOWN),
-            voted_for: instance.peer.leader.as_deref().map(|id| self.sentinel_name(id)),
+            voted_for: instance.peer.leader.as_deref().map(|id| sentinel_name(id, &self.names)),
             silent: Dur::ms(silent.max(0) as u64),
             offset: instance.slave.repl_offset,
             priority: instance.slave.priority,
@@ -145,7 +141,7 @@ impl World {
             state: group.state.name(),
             in_failover: group.state != FailoverState::None,
             config_epoch: group.config_epoch,
-            leader: group.leader.as_deref().map(|id| self.sentinel_name(id)),
+            leader: group.leader.as_deref().map(|id| sentinel_name(id, &self.names)),
             leader_epoch: group.leader_epoch,
             promoted: group.promoted.map(|i| self.name_of(sentinel.instances[i].addr)),
             master,

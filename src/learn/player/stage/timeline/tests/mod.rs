@@ -236,7 +236,8 @@ fn bands_of_built_in_scenarios_are_true_and_complete() {
 fn bands_of_random_scenarios_are_true_and_complete() {
     let random_run = |seed: u64| {
         let text = format!("end = '15s'\n{}", random_scenario(seed));
-        (format!("seed {seed}"), with_further_faults(&text, seed), seed)
+        let scenario = with_further_faults(&text, seed);
+        (format!("{}\nseed {seed}", scenario.source.text), scenario, seed)
     };
     assert_true_bands(sweep::choose(1..=6, 1..=200).map(random_run).collect());
 }

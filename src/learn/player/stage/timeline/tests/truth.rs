@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use crate::learn::player::stage::timeline::lanes::AND;
-use engine::base::{Dur, Id};
+use engine::base::{Dur, Id, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::FaultKind;
 use engine::world::plan::Action;
 use engine::world::probe::sentinels::{GroupView, SentinelView};
+use engine::world::probe::stances::Change;
 use engine::world::probe::view::{Opinion, Process, Role};
 
 const STARTS: [&str; 5] = ["starts", "restarts", "new version", "new address", "disk wiped"];
@@ -210,6 +211,12 @@ impl Truth<'_> {
         sizes.sum::<i64>() != 0
     }
 
+    fn last_change_of_network(&self) -> SimTime {
+        let cut = self.world.stances.changes.iter().rfind(|(_, it)| matches!(it, Change::Cuts(_)));
+        let slowed = self.world.journal.delays.last().map(|(at, _)| *at);
+        cut.map(|(at, _)| *at).max(slowed).unwrap_or_default()
+    }
+
     fn cuts(&self) -> Vec<(HostId, HostId)> {
         self.world.net.cuts.keys().copied().collect()
     }
@@ -219,10 +226,10 @@ impl Truth<'_> {
     }
 
     /// Whether one of these links is the node's own fault: the host at its other end has lost
-    /// neither more nodes nor more voters.
+    /// neither more nodes nor more of those that were voters then.
     fn must_show(&self, links: &[(HostId, HostId)]) -> bool {
         let plan = &self.world.plan;
-        let voters = self.world.voters_at(self.world.now());
+        let voters = self.world.voters_at(self.last_change_of_network());
         let losses = |host: HostId| {
             let peers = peers_of(host, links);
             let nodes = peers.iter().filter(|peer| peer.index() < plan.nodes.len()).count();
