@@ -144,6 +144,7 @@ impl Model {
             Some(action @ (Action::Help | Action::Quit | Action::Slower | Action::Faster)) => {
                 self.run_shortcut(action);
             }
+            _ if key.code == KeyCode::Char('q') => self.run_shortcut(Action::Quit),
             _ if !comparison.is_ready() => {}
             Some(Action::PlayPause) if self.playing => self.playing = false,
             Some(Action::PlayPause) => {
