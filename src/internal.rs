@@ -97,7 +97,7 @@ pub mod limits {
 }
 
 pub mod player {
-    pub use crate::learn::player::{text::about, transcript::transcript};
+    pub use crate::learn::player::transcript::transcript;
 }
 
 pub mod scenario {

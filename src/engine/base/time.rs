@@ -265,6 +265,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn rounds_to_three_digits() {
+        assert_eq!(Dur(85).rounded(), "85 µs");
+        assert_eq!(Dur(1_250).rounded(), "1.25 ms");
+        assert_eq!(Dur(999_600).rounded(), "1.00 s");
+        assert_eq!(Dur(19_381_000).rounded(), "19.4 s");
+        assert_eq!(Dur(2_440_356).rounded(), "2.44 s");
+        assert_eq!(Dur::secs(200).rounded(), "3 min 20 s");
+        assert_eq!(Dur::secs(3).rounded(), "3 s");
+        assert_eq!(Dur::ZERO.rounded(), "0 s");
+    }
+
+    #[test]
     fn parses_what_it_prints() {
         for us in [0, 1, 999, 1000, 1500, 20_000, 1_000_000, 1_500_000, 86_400_000_000] {
             assert_eq!(Dur::parse(&Dur(us).to_string()), Ok(Dur(us)));

@@ -2,16 +2,10 @@
 
 pub use crate::scenario::console::time::{parse_time, seconds};
 pub(crate) use crate::support::report::wrap::padded;
-use engine::base::{Dur, Lang, localized, tr};
+use engine::base::{Lang, localized, tr};
 use engine::trace::client_error::write_error;
 use engine::trace::{Event, Fact, HostId, text::headline_in};
 use engine::world::{NO_HOST, time_travel::Timeline};
-
-/// Formats a duration to about three significant digits: `85 µs`, `1.25 ms`, `340 ms`, `2.44 s`,
-/// `3 min 20 s`.
-pub fn about(duration: Dur) -> String {
-    duration.rounded()
-}
 
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
 pub fn speed((simulated, real): (u64, u64)) -> String {
@@ -53,15 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn formats_times() {
-        assert_eq!(about(Dur(85)), "85 µs");
-        assert_eq!(about(Dur(1_250)), "1.25 ms");
-        assert_eq!(about(Dur(999_600)), "1.00 s");
-        assert_eq!(about(Dur(19_381_000)), "19.4 s");
-        assert_eq!(about(Dur(2_440_356)), "2.44 s");
-        assert_eq!(about(Dur::secs(200)), "3 min 20 s");
-        assert_eq!(about(Dur::secs(3)), "3 s");
-        assert_eq!(about(Dur::ZERO), "0 s");
+    fn formats_speeds() {
         assert_eq!(speed((1, 1)), "1x");
         assert_eq!(speed((1, 1000)), "0.001x");
         assert_eq!(speed((5, 100)), "0.05x");

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use engine::base::Dur;
 use serde_json::Value;
-use slotscope::internal::player::about;
 use slotscope::scenario;
 use slotscope::tui::Model;
 
@@ -73,7 +72,7 @@ fn assert_same_outages(name: &str) {
         let after = screen_at(&mut model, to.0 / 1000 + 1);
         // A scenario's narration takes the place of the caption.
         let figures = ["again after", "replaced"].map(|words| {
-            after.lines().any(|row| row.contains(words) && row.contains(&about(length)))
+            after.lines().any(|row| row.contains(words) && row.contains(&length.rounded()))
         });
         assert!(figures.contains(&true), "{name}: no outage of {length}\n{after}");
     }

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use engine::base::Dur;
 use slotscope::internal::lab::measure;
-use slotscope::internal::player::about;
 use slotscope::scenario;
 
 use super::stage::{built_in, resize};
@@ -58,7 +57,7 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
             continue;
         }
         let row = explained.lines().find_map(|line| line.strip_prefix(&format!("  {phase}  ")));
-        let is_same = row.is_some_and(|row| row.trim_start().starts_with(&about(length)));
+        let is_same = row.is_some_and(|row| row.trim_start().starts_with(&length.rounded()));
         assert!(is_same, "{name}: {phase} {length}\n{explained}");
         match drawn.last_mut() {
             Some((last, sum)) if last == label => *sum += length,
@@ -67,7 +66,7 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
     }
     let mut texts = Vec::new();
     for (label, length) in &drawn {
-        texts.push(format!("{label} {}", about(*length)));
+        texts.push(format!("{label} {}", length.rounded()));
     }
     assert!(texts.len() > 1, "{name}\n{explained}");
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::table::longest_outage;
 use super::{Subject, names::RunName, survey::RunSummary};
 use crate::learn::player::stage::Scene;
-use crate::learn::player::{text::about, totals::Totals};
+use crate::learn::player::totals::Totals;
 use crate::support::report::counted;
 use engine::base::{Dur, tr};
 
@@ -32,7 +32,7 @@ pub(super) fn news(
 /// Says why the lanes show more than the table counts.
 pub(super) fn early_end(summaries: &[RunSummary; 2], now: i64) -> Option<String> {
     let run = summaries.iter().find(|run| run.is_cut_short() && run.end < now)?;
-    let end = about(Dur(run.end as u64));
+    let end = Dur(run.end as u64).rounded();
     Some(tr!(
         "The scenario ends at {end}, and the table counts only until then.",
         "场景在 {end} 结束，表格只统计到那时。"
@@ -80,7 +80,7 @@ fn difference(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> Option<String>
     }
     let (lead_in, longer) = worse(|totals| longest_outage(totals).0);
     if Dur(longer) >= NOTICEABLE {
-        let time = about(Dur(longer));
+        let time = Dur(longer).rounded();
         sentences.push(if totals.iter().any(|totals| totals.outages.is_empty()) {
             tr!("{lead_in}, there was an outage of {time}.", "{lead_in}，有 {time} 不可用。")
         } else {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{ResultRow, ResultTable, names::RunName, survey::RunSummary};
 use crate::learn::player::stage::Span;
-use crate::learn::player::{ink::Ink, text::about, totals::Totals};
+use crate::learn::player::{ink::Ink, totals::Totals};
 use crate::support::report::grouped;
 use engine::base::{Dur, tr};
 use engine::check::ledger::RequestCounts;
@@ -17,7 +17,7 @@ pub(super) fn at_the_end(names: &[RunName; 2], [first, second]: &[RunSummary; 2]
     let cut_short = [first, second].into_iter().find(|run| run.is_cut_short());
     let title = match cut_short {
         Some(run) if first.end == second.end => {
-            let end = about(Dur(run.end as u64));
+            let end = Dur(run.end as u64).rounded();
             tr!("At the end ({end})", "结束时（{end}）")
         }
         _ => tr!("At the end", "结束时"),
@@ -28,7 +28,7 @@ pub(super) fn at_the_end(names: &[RunName; 2], [first, second]: &[RunSummary; 2]
     if is_open && first.end != second.end {
         table.columns.push(tr!("ends at", "结束于"));
         for (row, run) in table.rows.iter_mut().zip([first, second]) {
-            row.cells.push(Span::new(about(Dur(run.end as u64)), Ink::Faint));
+            row.cells.push(Span::new(Dur(run.end as u64).rounded(), Ink::Faint));
         }
     }
     table
@@ -61,7 +61,7 @@ fn table(title: String, names: &[RunName; 2], totals: [&Totals; 2]) -> ResultTab
 }
 
 fn cells(totals: &Totals) -> Vec<Span> {
-    let longest = about(longest_outage(totals));
+    let longest = longest_outage(totals).rounded();
     let outage = if totals.is_down() {
         Span::new(format!("≥{longest}"), Ink::Warn)
     } else {

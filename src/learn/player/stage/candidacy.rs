@@ -1,7 +1,7 @@
 //! The part that a cluster node has in an election: as a candidate, or as a voter.
 
 use super::{Phrase, Scene};
-use crate::learn::player::{ink::Ink, text::about};
+use crate::learn::player::ink::Ink;
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::Fact;
 
@@ -45,7 +45,7 @@ impl Scene<'_> {
     pub(super) fn candidacy_line(&self, candidacy: Candidacy) -> Phrase {
         let forms = match candidacy {
             Candidacy::Scheduled { due, rank } => {
-                let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
+                let wait = Dur::ms(due.since(self.now().min(due)).as_ms()).rounded();
                 vec![
                     tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
                     tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),

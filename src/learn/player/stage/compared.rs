@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::{Cue, Phrase, Scene, Situation};
 use crate::learn::player::comparison::ComparedRun;
-use crate::learn::player::{ink::Ink, text::about};
+use crate::learn::player::ink::Ink;
 use crate::support::report::counted;
 use engine::base::{Dur, SimTime, tr};
 
@@ -94,7 +94,7 @@ impl Scene<'_> {
             _ => tr!(lang, "writes fail", "写入失败"),
         };
         let Some(outage) = self.account.open_outage() else { return Phrase::new(state, Ink::Warn) };
-        let length = about(outage.span.length());
+        let length = outage.span.length().rounded();
         let whole = tr!(lang, "{state}; outage of {length} so far", "{state}；已不可用 {length}");
         Phrase::of([whole, state], Ink::Warn)
     }
@@ -120,7 +120,8 @@ impl Scene<'_> {
         if let Some(takeover) = self.totals.takeovers.last().filter(|it| is_latest(it.at)) {
             let name = &takeover.by;
             let short = tr!(lang, "{name} took over", "{name} 已接管");
-            let Some(length) = takeover.outage.filter(|length| length.0 > 0).map(about) else {
+            let Some(length) = takeover.outage.filter(|length| length.0 > 0).map(Dur::rounded)
+            else {
                 return Phrase::new(short, Ink::Text);
             };
             let whole =
@@ -128,7 +129,7 @@ impl Scene<'_> {
             let medium = tr!(lang, "{short}; outage {length}", "{short}，不可用 {length}");
             return Phrase::of([whole, medium, short], Ink::Text);
         }
-        let Some(length) = last_outage.map(|outage| about(outage.length())) else {
+        let Some(length) = last_outage.map(|outage| outage.length().rounded()) else {
             let status = self.status().swap_remove(0);
             let ink = if status.ink == Ink::Good { Ink::Faint } else { status.ink };
             return Phrase::new(status.text, ink);

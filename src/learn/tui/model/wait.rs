@@ -6,7 +6,6 @@ use crate::learn::player::adviser;
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::learn::player::speed::Speed;
 use crate::learn::player::transcript::{CommandStatus, exchanges};
-use crate::learn::tui::text::about;
 use engine::base::{Bilingual, Dur, Localized, SimTime, localized, text};
 
 /// If a command finishes within this simulated time, its result is shown immediately. Otherwise,
@@ -49,7 +48,7 @@ enum WaitEnd {
 
 impl WaitEnd {
     fn describe(self, waited: Dur) -> Bilingual {
-        let time = about(waited);
+        let time = waited.rounded();
         match self {
             WaitEnd::Done => text!("Time ran for {time}.", "时间走了 {time}。"),
             WaitEnd::NotDone => text!(

@@ -1,7 +1,6 @@
 //! The sentences of a caption that say what lies behind a trouble, or what will end it.
 
 use crate::learn::player::stage::{Scene, Situation};
-use crate::learn::player::text::about;
 use engine::base::{Dur, Id, tr};
 use engine::service::{Cause, Reason, Refusal};
 use engine::trace::{CantFailover, Fact, HostId, sentinel::Kind};
@@ -34,7 +33,7 @@ impl Scene<'_> {
     fn behind(&self, Cause { reason, master }: Cause) -> Option<String> {
         match reason {
             Reason::Paused => {
-                let time = about(self.rest_of_pause(master)?);
+                let time = self.rest_of_pause(master)?.rounded();
                 Some(tr!(
                     self.lang,
                     "The pause ends in at most {time}.",

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::explain::marks::zone_of;
 use crate::learn::player::stage::Scene;
-use crate::learn::player::text::about;
 use engine::base::{Id, tr};
 use engine::service::Reason;
 use engine::trace::HostId;
@@ -106,14 +105,14 @@ impl Scene<'_> {
                     self.lang,
                     "Packets to and from {names} take {} longer",
                     "进出 {names} 的报文要多花 {}",
-                    about(*extra)
+                    extra.rounded()
                 ),
                 Action::Slow { extra, .. } => tr!(
                     self.lang,
                     "Packets between {names} and {} take {} longer",
                     "{names} 与 {} 之间的报文要多花 {}",
                     self.listed(receivers),
-                    about(*extra)
+                    extra.rounded()
                 ),
                 Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => tr!(
                     self.lang,

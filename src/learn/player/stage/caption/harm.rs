@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::analysis::explain::outage::{describe_setback, why_stuck};
 use crate::learn::player::last_action::LastAction;
 use crate::learn::player::stage::{Cue, Scene, Situation, Span};
-use crate::learn::player::{ink::Ink, text::about, totals::LostWrites};
+use crate::learn::player::{ink::Ink, totals::LostWrites};
 use engine::base::{Dur, Id, SimTime, localized, tr};
 use engine::check::{Cause, ledger::RequestCounts};
 use engine::redis::tools::clients::ClientSpec;
@@ -171,7 +171,7 @@ impl Scene<'_> {
             return self.lang.scope(|| why_stuck(self.world, stuck));
         }
         let client = self.name(stuck.client.index());
-        let time = about(stuck.own_part);
+        let time = stuck.own_part.rounded();
         let why = self.lang.scope(|| describe_setback(stuck));
         tr!(
             self.lang,

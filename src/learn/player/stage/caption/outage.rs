@@ -3,7 +3,6 @@
 use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
 use crate::analysis::explain::outage::story;
 use crate::learn::player::stage::Scene;
-use crate::learn::player::text::about;
 use engine::base::{Id, localized, tr};
 use engine::service::Reason;
 use engine::trace::{Fact, FailoverKind};
@@ -40,7 +39,7 @@ impl Scene<'_> {
     pub(super) fn explain_restoration(&self) -> Option<String> {
         let outage = self.account.outages.last()?;
         let story = self.lang.scope(|| story(self.world, outage, &[]));
-        let time = about(outage.span.length());
+        let time = outage.span.length().rounded();
         Some(tr!(
             self.lang,
             "Writes succeeded again after {time}, in which {story}.",
@@ -63,7 +62,7 @@ impl Scene<'_> {
         let failover = self.failover()?;
         let [victim, winner] = [victim, winner].map(|node| self.name(node));
         let change = tr!("{winner} took over from {victim}", "{winner} 接替了 {victim}");
-        Some(match failover.outage.map(|outage| about(outage.length())) {
+        Some(match failover.outage.map(|outage| outage.length().rounded()) {
             // The outage would not tell how long a stuck client has suffered.
             Some(_) if self.stuck_client().is_some() => self.sentence(&change),
             Some(time) => {

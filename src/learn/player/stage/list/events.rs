@@ -6,7 +6,7 @@ use super::index::{EventRow, actor_of};
 use super::sentences::Weight;
 use super::{Cell, ListFigure, ListRow, Thread, cell, plain};
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
-use crate::learn::player::{ink::Ink, text::about, totals::LostWrites};
+use crate::learn::player::{ink::Ink, totals::LostWrites};
 use crate::support::report::grouped;
 use engine::base::{Id, SimTime, tr};
 use engine::trace::{Event, Fact};
@@ -220,7 +220,7 @@ impl Scene<'_> {
         let text = match (explanation, origin) {
             (Some(explanation), _) => explanation,
             (None, Some(origin)) => {
-                let time = about(entry.at.since(origin.at));
+                let time = entry.at.since(origin.at).rounded();
                 let origin = self.entry_text(origin);
                 tr!(
                     lang,

@@ -1,7 +1,6 @@
 //! Explains the events that decide a failover.
 
 use crate::learn::player::stage::Scene;
-use crate::learn::player::text::about;
 use engine::base::{Dur, Id, tr};
 use engine::trace::sentinel::{Kind, SentinelEvent};
 use engine::trace::thought::SentinelThought;
@@ -123,7 +122,7 @@ impl<'a> Scene<'a> {
         let lang = self.lang;
         Some(match (kind, thought) {
             (Kind::Sdown, SentinelThought::Down { limit_ms, .. }) => {
-                let limit = about(Dur::ms(*limit_ms as u64));
+                let limit = Dur::ms(*limit_ms as u64).rounded();
                 tr!(
                     lang,
                     "{host} has had no good answer from {node} for {limit}. So far, that is only \

@@ -1,8 +1,8 @@
 //! Everything about the selected node, with a topic in each row.
 
 use super::{ListFigure, ListRow, cell, plain};
+use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
-use crate::learn::player::{ink::Ink, text::about};
 use crate::support::report::{grouped, wrap::width};
 use engine::base::{Dur, Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
@@ -138,7 +138,7 @@ impl Scene<'_> {
                 lang,
                 "up to {} slower to {names}",
                 "到 {names} 最多慢 {}",
-                about(most)
+                most.rounded()
             ));
         }
         let skew = self.clock_ms(node) - ((self.world.plan.epoch_us + self.now().0) / 1000) as i64;
@@ -149,7 +149,12 @@ impl Scene<'_> {
             texts.push(tr!(lang, "disk full", "磁盘已满"));
         }
         if host.slow_disk > Dur::ZERO {
-            texts.push(tr!(lang, "fsync takes {} longer", "fsync 多用 {}", about(host.slow_disk)));
+            texts.push(tr!(
+                lang,
+                "fsync takes {} longer",
+                "fsync 多用 {}",
+                host.slow_disk.rounded()
+            ));
         }
         texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
     }
@@ -204,7 +209,7 @@ impl Scene<'_> {
         ];
         let until = server.sessions.paused_until.unwrap_or(0);
         if let left @ 1.. = until.saturating_sub(self.clock_ms(node) as u64) {
-            let left = about(Dur::ms(left));
+            let left = Dur::ms(left).rounded();
             facts.push(Span::new(
                 tr!(lang, "holds writes for {left}", "写入还要暂停 {left}"),
                 Ink::Warn,
@@ -223,7 +228,10 @@ impl Scene<'_> {
         let id = self.world.names.node_name(bus.me().id).to_string();
         facts.extend([
             fact(tr!(lang, "masters with slots: {}", "{} 个主节点有槽", bus.size)),
-            fact(format!("cluster-node-timeout {}", about(Dur::ms(bus.conf.cluster_node_timeout)))),
+            fact(format!(
+                "cluster-node-timeout {}",
+                Dur::ms(bus.conf.cluster_node_timeout).rounded()
+            )),
             fact(format!("id {}", &id[..SHORT_ID])),
         ]);
         facts
@@ -265,7 +273,11 @@ impl Scene<'_> {
                 "tilt" => "TILT".into(),
                 setting => setting.into(),
             };
-            facts.push(fact(format!("{name} {} / {}", about(wait.passed), about(wait.whole))));
+            facts.push(fact(format!(
+                "{name} {} / {}",
+                wait.passed.rounded(),
+                wait.whole.rounded()
+            )));
         }
         facts
     }

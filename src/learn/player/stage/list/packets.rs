@@ -7,7 +7,6 @@ use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::arrows::message;
 use crate::learn::player::stage::labels::shortened;
 use crate::learn::player::stage::{Arrow, Cue, Scene, Span, format_bytes};
-use crate::learn::player::text::about;
 use crate::scenario::lesson::main_figure::MainFigure;
 use crate::support::files::printable;
 use engine::base::{Id, tr};
@@ -168,7 +167,7 @@ impl<'a> Scene<'a> {
         let size = format_bytes(packet.message.wire_len().into());
         match packet.arrives {
             Some(arrives) => {
-                let time = about(arrives.since(packet.sent));
+                let time = arrives.since(packet.sent).rounded();
                 tr!(self.lang, "{size}, takes {time}", "{size}，用时 {time}")
             }
             None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),

@@ -139,7 +139,7 @@ impl Scene<'_> {
                 tr!(lang, "accepts commands (cluster_state:ok)", "接受命令（cluster_state:ok）")
             }
             Fact::ElectionScheduled { delay_ms, rank, .. } => {
-                let delay = text::about(Dur::ms((*delay_ms).max(0) as u64));
+                let delay = Dur::ms((*delay_ms).max(0) as u64).rounded();
                 tr!(lang, "waits to ask: {delay}, at rank {rank}", "等待时机：{delay}，排名 {rank}")
             }
             Fact::ElectionStarted { epoch, .. } => {

@@ -6,7 +6,6 @@ use super::{PhaseColumn, WIDE};
 use crate::learn::player::failovers;
 use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Phrase, Scene, format_clock};
-use crate::learn::player::text::about;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, SimTime, localized, tr};
 use engine::redis::rules::majority;
@@ -63,7 +62,7 @@ impl Scene<'_> {
         let length = promotion.at.since(began);
         let timed = match length {
             Dur::ZERO => short.clone(),
-            _ => tr!(lang, "{short} in {}", "{short}，用时 {}", about(length)),
+            _ => tr!(lang, "{short} in {}", "{short}，用时 {}", length.rounded()),
         };
         let outage = match story.outage {
             None if !self.has_outage_between(began, promotion.at) => {
@@ -72,7 +71,7 @@ impl Scene<'_> {
             Some(outage)
                 if outage.is_over && outage.length().0.abs_diff(length.0) >= MIN_OUTAGE.0 =>
             {
-                tr!(lang, "outage {}", "中断 {}", about(outage.length()))
+                tr!(lang, "outage {}", "中断 {}", outage.length().rounded())
             }
             Some(outage) if !outage.is_over && self.now() >= promotion.at + NOTICEABLE => {
                 tr!(lang, "still down", "仍不可用")
@@ -170,7 +169,8 @@ impl Scene<'_> {
         let most = majority(all);
         let watch = story.voters.iter().find_map(|&it| self.world.plan.nodes[it].sentinel.as_ref());
         let watched = watch.and_then(|conf| conf.masters.first());
-        let limit = story.voters.first().and_then(|&voter| self.timeout_of(voter)).map(about);
+        let limit =
+            story.voters.first().and_then(|&voter| self.timeout_of(voter)).map(Dur::rounded);
         let setting =
             if self.is_cluster() { "cluster-node-timeout" } else { "down-after-milliseconds" };
         let StepKind::Phase(phase) = step.kind else { return Vec::new() };
@@ -241,7 +241,7 @@ fn true_edges(lengths: &[Dur], width: u16) -> Vec<u16> {
 
 /// Formats a duration as `explain` does or, in a narrow figure, with fewer digits.
 pub(super) fn duration(length: Dur, width: u16) -> String {
-    if width < WIDE { brief(length) } else { about(length) }
+    if width < WIDE { brief(length) } else { length.rounded() }
 }
 
 /// Formats a duration in at most six columns, if it is below an hour.

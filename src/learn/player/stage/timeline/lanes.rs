@@ -9,7 +9,6 @@ use super::state::{Activity, Fault, State};
 use super::{Band, FigureRoom, Lane, LaneSpan, Story, Tone, WIDE};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_clock};
-use crate::learn::player::text::about;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::service::MIN_OUTAGE;
@@ -357,7 +356,7 @@ impl Scene<'_> {
             && state.faults.keys().any(|it| it.halts() && !next.faults.contains_key(it))
             && let Some(word) = newest.first()
         {
-            let length = about(next.from.since(state.from));
+            let length = next.from.since(state.from).rounded();
             forms.push(tr!(self.lang, "{word} for {length}", "{word} {length}"));
         }
         for form in newest {

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::Tone;
 use crate::learn::player::stage::Scene;
-use crate::learn::player::text::about;
 use engine::base::{Dur, Localized, localized, tr};
 use engine::redis::server::refusal::Refusal;
 
@@ -217,7 +216,7 @@ impl Scene<'_> {
             }
             Fault::Clock(ms) => {
                 let sign = if *ms < 0 { '-' } else { '+' };
-                let time = about(Dur::ms(ms.unsigned_abs()));
+                let time = Dur::ms(ms.unsigned_abs()).rounded();
                 vec![
                     tr!(lang, "clock {sign}{time}", "时钟 {sign}{time}"),
                     tr!(lang, "clock", "时钟"),
