@@ -151,7 +151,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.keyboard.press("Escape");
 
   // The address holds the kill.
-  await page.waitForFunction(() => /kill\+n2.*t=60/.test(location.hash));
+  await page.waitForFunction(() => /do=\S*kill\+n2.*t=60/.test(location.hash));
   await page.reload();
   await page.locator('.actor.down[aria-label^="n2: "]').waitFor();
   await page.close();
