@@ -372,7 +372,8 @@ step("with reduced motion, nothing moves by itself", async () => {
 step("the guide says why two dead masters are not replaced", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
   assert.match(await text(page, "#guide"), /needs 2 of the 3 masters, but only 1 can vote/);
-  assert.match(await text(page, "#missing"), /^Blocked: /);
+  assert.match(await text(page, "#timeline .title"), /n3 knows of 1 suspicion, and needs 2/);
+  assert.equal(await text(page, "#missing"), "", "the figure does not repeat the caption");
   await page.close();
 });
 
