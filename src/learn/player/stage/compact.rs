@@ -81,7 +81,9 @@ impl Scene<'_> {
             });
         }
         stage.shards = columns;
-        if stage.sentinels.len() > most_across {
+        // A phone has two rows for sentinels.
+        let rows = if room < 4 * USUAL_CARD { 2 } else { 1 };
+        if stage.sentinels.len() > rows * most_across {
             let sentinels = Vec::from_iter(&stage.sentinels);
             stage.sentinels = self.stacked_cards(&sentinels, &subjects, (room / usual).max(1));
         }
