@@ -9,6 +9,7 @@ use engine::base::{Error, error, text, tr};
 use engine::check::Expect;
 use engine::real_server::Executable;
 use engine::redis::{rules::Rules, tools::clients::ClientSpec};
+use engine::world::conf_file::Site;
 use engine::world::plan::{Action, NodeSpec, Plan};
 
 /// The recordings whose scripts look inside the model.
@@ -48,22 +49,21 @@ pub(super) fn unknown_directive_help() -> String {
 }
 
 /// A real server runs in a folder of its own, where a relative path would lead nowhere.
-fn absolute(path: &str) -> String {
+pub(crate) fn absolute(path: &str) -> String {
     std::path::absolute(path).map_or(path.into(), |path| path.display().to_string())
+}
+
+/// Lists the user's settings that real servers do not get at a site. `None` if they get all.
+pub(crate) fn overridden_settings(plan: &Plan, site: Site) -> Option<String> {
+    let names = plan.nodes.iter().flat_map(|node| node.overridden_directives(site));
+    let names = BTreeSet::from_iter(names.map(|name| format!("`{name}`")));
+    (!names.is_empty()).then(|| Vec::from_iter(names).join(&tr!(", ", "、")))
 }
 
 impl Scenario {
     /// Returns a note that names the user's settings which real servers do not get.
     pub(crate) fn overrides_note(&self) -> Option<String> {
-        let mut names = BTreeSet::new();
-        for node in &self.plan.nodes {
-            names.extend(node.overridden_directives());
-        }
-        if names.is_empty() {
-            return None;
-        }
-        let names = Vec::from_iter(names.iter().map(|name| format!("`{name}`")));
-        let list = names.join(&tr!(", ", "、"));
+        let list = overridden_settings(&self.plan, Site::World)?;
         Some(tr!(
             "Slotscope overrides these settings on real servers: {list}",
             "在真实服务器上，Slotscope 会覆盖这些设置：{list}"

@@ -20,6 +20,7 @@ use crate::support::files::{path_error, replace_file, shell_quote};
 use crate::support::platform::files::set_mode;
 use crate::support::report::{Report, Tone, counted};
 use crate::verify::servers::files::{SCRIPT, conf_name, homes, script, starts_once};
+use crate::verify::servers::login::Login;
 use crate::verify::servers::loopback::{left_out, own_ports, placed};
 use crate::verify::servers::processes::write_home;
 use engine::base::{Error, error, text, tr};
@@ -278,6 +279,14 @@ fn write_deployment(
     report.answer(Tone::Plain, tr!("Wrote {nodes} to {dir}.", "已把 {nodes}写入 {dir}。"));
     for what in left_out(&scenario.plan) {
         report.note(tr!("Left out: {what}.", "未包含：{what}。"));
+    }
+    if let Some(node) = plan.nodes.iter().find(|node| Login::of(node).is_none()) {
+        let node = &node.name;
+        report.warning(tr!(
+            "`{SCRIPT} status` and `create` cannot log in to {node}: no user who may send their \
+             commands has a password in plain text",
+            "`{SCRIPT} status` 和 `create` 无法登录 {node}：有权执行这些命令的用户都没有明文密码"
+        ));
     }
     for node in starts_once(&plan) {
         report.warning(tr!(

@@ -264,7 +264,8 @@ impl<'a> ConfReader<'a> {
         if setting.name == LOAD_MODULE {
             let folder = Path::new(self.file).parent().unwrap_or(Path::new(""));
             self.config.record_module(folder, setting.words.clone());
-        } else if !is_kept_elsewhere(&setting.name) {
+        } else if setting.name == "user" || !is_kept_elsewhere(&setting.name) {
+            // Access control drops a user whose rules only a real server knows.
             self.config.record_line(&setting.name, setting.words.clone());
         }
         self.settings.push(setting);

@@ -18,7 +18,7 @@
 mod act;
 mod addresses;
 mod build;
-mod conf_file;
+pub mod conf_file;
 mod connect;
 mod data_limit;
 pub mod dataset;

@@ -4,9 +4,11 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
+use super::login::Login;
 use crate::support::files::shell_quote;
 use engine::trace::{HostId, Level};
 use engine::world::World;
+use engine::world::conf_file::Site;
 use engine::world::plan::{Formation, NodeSpec, Plan};
 
 /// The folder of a node.
@@ -29,25 +31,13 @@ pub fn conf_name(node: &NodeSpec) -> &'static str {
 pub fn homes(plan: &Plan, seed: u64) -> Vec<Home> {
     let world = World::new(Arc::new(plan.clone()), seed, Level::Headline);
     let home = |(i, n): (usize, &NodeSpec)| {
-        let mut files = vec![(conf_name(n), conf(n))];
+        let mut files = vec![(conf_name(n), n.conf_text(Site::Folder))];
         if let Some(file) = &world.hosts[HostId(i as u32)].disk.nodes_conf {
             files.push(("nodes.conf", file.image().text(&world.names)));
         }
         Home { node: n.name.clone(), files }
     };
     plan.nodes.iter().enumerate().map(home).collect()
-}
-
-/// Returns the content of redis.conf or sentinel.conf.
-fn conf(node: &NodeSpec) -> String {
-    let mut out = format!("port {}\nbind {}\nprotected-mode no\n", node.conf.port, node.ip);
-    out += "dir ./\npidfile redis.pid\nlogfile redis.log\n";
-    // Redis logs PFAIL only at this level.
-    out += "loglevel debug\n";
-    if node.conf.cluster_enabled {
-        out += "cluster-config-file nodes.conf\n";
-    }
-    out + &node.directives()
 }
 
 /// Returns the redis-cli arguments that create the cluster. `None` if the plan forms it some other
@@ -82,7 +72,7 @@ pub fn script(title: &str, plan: &Plan) -> String {
         .replace("@LATER@", &node_list(&later))
         .replace("@SERVER@", server)
         .replace("@CREATE@", &create_command(plan))
-        .replace("@PASSWORDS@", &passwords(plan))
+        .replace("@LOGINS@", &logins(plan))
 }
 
 fn node_list(nodes: &[&NodeSpec]) -> String {
@@ -107,12 +97,15 @@ fn create_command(plan: &Plan) -> String {
     }
 }
 
-/// Returns shell code that sets redis-cli's password for each node that has one.
-fn passwords(plan: &Plan) -> String {
+/// Returns shell code that sets redis-cli's user and password for each node that needs them.
+fn logins(plan: &Plan) -> String {
     let mut out = String::new();
-    for node in plan.nodes.iter().filter(|node| !node.conf.requirepass.is_empty()) {
-        let password = shell_quote(&node.conf.requirepass);
-        let _ = writeln!(out, "        {}) export REDISCLI_AUTH={password} ;;", node.name);
+    for node in &plan.nodes {
+        let Some(login) = Login::of(node).filter(|login| !login.is_anonymous()) else { continue };
+        let user = shell_quote(&login.user.unwrap_or_default()).to_string();
+        let password = shell_quote(&login.password);
+        let name = &node.name;
+        let _ = writeln!(out, "        {name}) user={user} && export REDISCLI_AUTH={password} ;;");
     }
     out
 }
@@ -147,10 +140,10 @@ server=@SERVER@
 
 cli() { # cli NAME WORDS...: run redis-cli. The password is in the environment, so that `ps` doesn't show it.
     case $1 in
-@PASSWORDS@        *) unset REDISCLI_AUTH ;;
+@LOGINS@        *) user='' && unset REDISCLI_AUTH ;;
     esac
     shift
-    "$server-cli" "$@"
+    "$server-cli" ${user:+--user "$user"} "$@"
 }
 
 pid_of() { # pid_of NAME: print the pid of the node's server, if it runs
@@ -194,7 +187,9 @@ wait_for() { # wait_for NAME:PORT:FILE: wait until the server replies
     rest=${1#*:}
     port=${rest%%:*}
     for _ in $(seq 100); do
-        [ "$(cli "$name" -h 127.0.0.1 -p "$port" PING 2>/dev/null || true)" != PONG ] || return 0
+        case $(cli "$name" -h 127.0.0.1 -p "$port" PING 2>/dev/null || true) in
+            PONG | NOAUTH* | NOPERM* | 'ERR unknown command'*) return 0 ;;
+        esac
         sleep 0.1
     done
     echo "$name does not reply on port $port; see $name/redis.log" >&2

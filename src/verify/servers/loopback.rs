@@ -3,11 +3,14 @@
 use engine::world::plan::Step;
 use std::{ops::RangeInclusive, sync::Arc};
 
+use super::login::Login;
 use super::proxy;
+use crate::scenario::real::{absolute, overridden_settings};
 use crate::scenario::step_text;
 use engine::base::{Address, Dur, tr};
 use engine::params::{Config, ReplicaOf, SentinelConf};
 use engine::redis::{Addr, tools::clients::ClientSpec};
+use engine::world::conf_file::Site;
 use engine::world::net::NetModel;
 use engine::world::plan::{Action, ClockSpec, NodeSpec, Plan};
 
@@ -84,10 +87,11 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
         ));
     }
     obstacles.extend(plan.nodes.iter().flat_map(node_obstacles));
-    if plan.nodes.iter().any(|node| !node.conf.requirepass.is_empty()) {
+    if !plan.nodes.iter().all(|node| Login::of(node).is_some_and(|login| login.is_anonymous())) {
         obstacles.push(tr!(
-            "servers with `requirepass` need the simulated clock: add --virtual",
-            "设置了 `requirepass` 的服务器需要模拟的时钟：请加上 --virtual"
+            "servers with `requirepass` or a restricted default user need the simulated clock: add \
+             --virtual",
+            "设置了 `requirepass` 或限制了默认用户的服务器需要模拟的时钟：请加上 --virtual"
         ));
     }
     if plan.has_routines() || plan.declared.bytes > 0 {
@@ -166,6 +170,12 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
             "场景中的网络设置，因为两侧都在回环接口上运行"
         ));
     }
+    if plan.nodes.iter().map(|node| node.conf.port).ne(own_ports(plan)) {
+        out.push(tr!("the nodes' own ports", "各节点原来的端口"));
+    }
+    if let Some(names) = overridden_settings(plan, Site::Folder) {
+        out.push(tr!("the scenario's {names}", "场景中的 {names}"));
+    }
     out
 }
 
@@ -203,6 +213,7 @@ impl Moves {
         let mut conf = conf.clone();
         conf.port = port;
         conf.cluster_port = 0;
+        conf.resolve_modules(absolute);
         if let Some(ReplicaOf { host, port }) = &mut conf.replicaof {
             self.apply_to_address(host, port);
         }

@@ -4,6 +4,7 @@
 //! [`processes`] starts and stops it.
 
 pub mod files;
+pub(crate) mod login;
 pub mod loopback;
 pub mod processes;
 pub(crate) mod proxy;

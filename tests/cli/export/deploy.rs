@@ -156,3 +156,35 @@ fn sentinels_with_a_password_monitor_their_master() {
     deployment.wait_for("s1", &["INFO", "sentinel"], "status=ok,address=127.0.0.1");
     deployment.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
 }
+
+#[test]
+#[ignore = "needs Redis: .ci/run servers"]
+fn replicas_log_in_as_their_user_and_a_disabled_command_is_disabled() {
+    require_redis();
+    let scenario = r#"
+        title = "Users"
+        [cluster]
+        base-port = PORT
+        [cluster.config]
+        user = """
+        default off
+        repl on >replicate +psync +replconf +ping
+        admin on >operate ~* &* +@all
+        """
+        masteruser = "repl"
+        masterauth = "replicate"
+        rename-command = 'FLUSHALL ""'
+        repl-diskless-sync-delay = 0
+    "#;
+    let (deployment, _) = Deployment::export(scenario, "", 6);
+    let as_admin =
+        |words: &[&'static str]| [&["--user", "admin", "--pass", "operate"], words].concat();
+    deployment.script(&["start"]);
+    assert!(deployment.ask("n1", false, &["PING"]).starts_with("NOAUTH"), "`default` is off");
+    assert!(deployment.script(&["create"]).contains("All 16384 slots covered"));
+    deployment.wait_for("n4", &as_admin(&["INFO", "replication"]), "master_link_status:up");
+    deployment.wait_for("n1", &as_admin(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
+    deployment.wait_for("n1", &as_admin(&["FLUSHALL"]), "ERR unknown command");
+    let status = deployment.script(&["status"]);
+    assert_eq!(status.matches("master").count(), 3, "{status}");
+}

@@ -6,7 +6,7 @@ mod long;
 use crate::support::program::{output, program};
 use crate::support::transcript::transcripts;
 
-transcripts![captions, pictures, too_long, versions];
+transcripts![captions, pictures, settings, too_long, versions];
 
 #[test]
 #[ignore = "slow: .ci/run slow"]

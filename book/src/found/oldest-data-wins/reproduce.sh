@@ -16,9 +16,9 @@ conf() { # conf PORT: print the configuration of a server
     case $1 in
     21001 | 21002 | 21003 | 21004 | 21005 | 21006 | 21007 | 21008 | 21009) cat <<'END' ;;
 cluster-enabled yes
+appendonly yes
 cluster-node-timeout 5000
 save ""
-appendonly yes
 END
     esac
     # Builds after Redis 8.10 need this directive for a cluster without TLS. Builds that lack it reject it.

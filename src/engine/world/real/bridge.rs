@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 
-use super::files::TRUSTED_USER;
 use crate::base::{Address, Bytes};
 use crate::real_server::wire::{Note, SocketId};
 use crate::redis::repl::SOCKET_BUFFERS;
@@ -12,6 +11,7 @@ use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Effect, Input, Message};
 use crate::resp::{ReplyReader, Value, encode_command};
 use crate::trace::ConnId;
+use crate::world::conf_file::TRUSTED_USER;
 use crate::world::plan::NodeSpec;
 
 /// The socket on which a copy of the process is asked.

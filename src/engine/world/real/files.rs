@@ -1,6 +1,5 @@
 //! The files of a real node.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 
 use crate::base::Error;
@@ -9,27 +8,13 @@ use crate::real_server::{Executable, Machine, PROTECTED_BUS};
 use crate::redis::registry::Registry;
 use crate::redis::request::Command;
 use crate::redis::{Disk, data::files::rdb::RdbFile};
-use crate::resp::quote_if_needed;
 use crate::trace::HostId;
+use crate::world::conf_file::Site;
 use crate::world::plan::NodeSpec;
 use crate::world::{NODES_CONF, World};
 
 pub(super) const SENTINEL_CONF: &str = "sentinel.conf";
 const REDIS_CONF: &str = "redis.conf";
-/// The user that simulated clients log in as. Like them, it needs no password.
-pub(super) const TRUSTED_USER: &str = "slotscope";
-
-/// Settings that every real node has, whatever its scenario says. `conf_file` lists all overrides.
-const FIXED: &str = "\
-# The world decides who can reach the node.
-bind 0.0.0.0
-# Redis logs a suspicion only at this level.
-loglevel debug
-# These threads would wait in real time.
-io-threads 1
-jemalloc-bg-thread no
-crash-memcheck-enabled no
-";
 
 /// The command line has what depends on the program, because the files outlast an upgrade.
 pub(super) fn arguments(node: &NodeSpec, program: &Executable) -> Vec<String> {
@@ -56,7 +41,7 @@ pub(super) fn write_first(
     scaled_settings: &str,
 ) -> Result<(), Error> {
     machine.wipe()?;
-    let mut conf = configuration(node);
+    let mut conf = node.conf_text(Site::World);
     if node.sentinel.is_some() {
         machine.write_file(SENTINEL_CONF, conf.as_bytes())?;
     } else {
@@ -74,23 +59,6 @@ pub(super) fn write_first(
         machine.write_file(&node.conf.dbfilename, &file.write())?;
     }
     Ok(())
-}
-
-fn configuration(node: &NodeSpec) -> String {
-    let mut text = format!("port {}\n", node.conf.port);
-    if node.conf.cluster_port != 0 {
-        let _ = writeln!(text, "cluster-port {}", node.conf.cluster_port);
-    }
-    if !(node.access.protected && node.conf.protected_mode) {
-        text += "protected-mode no\n";
-    }
-    text += &node.directives_as_written();
-    for line in &node.access.lines {
-        let words = Vec::from_iter(line.iter().map(|word| quote_if_needed(word)));
-        let _ = writeln!(text, "{}", words.join(" "));
-    }
-    let _ = writeln!(text, "user {TRUSTED_USER} on nopass ~* &* +@all");
-    text + FIXED
 }
 
 /// Does to `conf` and `saved` what a successful request has done to the configuration of a real

@@ -8,14 +8,17 @@ mod steps;
 mod templates;
 
 use crate::scenario::Scenario;
+use crate::scenario::real::overridden_settings;
 use crate::support::files::printable;
 use crate::verify::hunt::{self, report::ClientImpact};
 use crate::verify::servers::loopback::placed;
 use detection::DefectTest;
 use engine::base::Dur;
+use engine::base::Lang;
 use engine::check::{Downtime, Invariant, Outcome};
 use engine::trace::Level;
 use engine::world::World;
+use engine::world::conf_file::Site;
 use engine::world::plan::{ClockSpec, Plan};
 pub(crate) use run::run_on_server;
 use setup::{configurations, formation_commands};
@@ -49,6 +52,8 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
     for node in plan.nodes.iter().filter(|node| node.clock != ClockSpec::default()) {
         left_out.push(format!("the wrong clock of {}", one_line(&node.name)));
     }
+    let settings = Lang::En.scope(|| overridden_settings(&scenario.plan, Site::Script));
+    left_out.extend(settings.map(|names| format!("the scenario's {names}")));
 
     let minimum = minimum_impact(scenario, broken, &outcome, downtime);
     // Counters cannot show the loss of a single slot, so the script prefers keys that steps write.

@@ -9,20 +9,26 @@ use super::{port_of, sleep_command};
 use crate::scenario::Scenario;
 use crate::slot::{SlotSet, key_slot};
 use crate::support::files::shell_quote;
+use crate::verify::servers::login::Login;
 use engine::base::Dur;
 use engine::check::{Outcome, Role, ledger, role_of};
 use engine::world::World;
+use engine::world::conf_file::Site;
 use engine::world::plan::{Formation, NodeSpec, Plan};
 
 /// Begins a loop over the ports of the running servers.
 const EACH: &str = "for p in $started; do";
+
+/// Replaces `$cli` with a program that logs in as `$user`.
+const WRAP_CLI: &str = r#"cli=$dir/cli
+printf '#!/bin/sh\nexec "$real_cli" --user "$user" "$@"\n' > "$cli" && chmod +x "$cli""#;
 
 /// Returns the `case` branches of the shell function that prints a server's configuration.
 /// Identical configurations share a branch.
 pub(super) fn configurations(plan: &Plan) -> String {
     let mut known: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for node in &plan.nodes {
-        known.entry(node.directives()).or_default().push(node.conf.port.to_string());
+        known.entry(node.conf_text(Site::Script)).or_default().push(node.conf.port.to_string());
     }
     let branch = |(text, ports): (String, Vec<String>)| {
         format!("    {}) cat <<'END' ;;\n{text}END\n", ports.join(" | "))
@@ -36,8 +42,13 @@ pub(super) fn formation_commands(w: &World, plan: &Plan) -> String {
     let ports = Vec::from_iter(nodes.clone().map(|node| node.conf.port.to_string()));
     let members = Vec::from_iter(nodes.filter(|node| node.conf.cluster_enabled));
     let mut lines = Vec::new();
-    if let Some(password) = plan.password() {
-        lines.push(format!("export REDISCLI_AUTH={}", shell_quote(&password)));
+    if let Some(login) = plan.nodes.iter().filter_map(Login::of).find(|it| !it.is_anonymous()) {
+        lines.push(format!("export REDISCLI_AUTH={}", shell_quote(&login.password)));
+        if let Some(user) = login.user {
+            // redis-cli has no variable for the user.
+            lines.push(format!("export real_cli=\"$cli\" user={}", shell_quote(&user)));
+            lines.push(WRAP_CLI.into());
+        }
     }
     lines.extend([
         format!("started=\"{}\"", ports.join(" ")),
