@@ -27,8 +27,11 @@ impl<'a> SurveyResult<'a> {
     pub fn of(args: &WhatIfArgs, summary: &SurveySummary<'a>) -> Self {
         let wiped = summary.present.wiped_masters();
         let unasked = summary.present.unknown_timers();
+        let blind_spot = summary.present.blind_spot();
         let failures = args.gate.iter().filter_map(|gate| {
-            gate.failure(&summary.singles, &wiped).or_else(|| gate.doubt(unasked.as_deref()?))
+            gate.failure(&summary.singles, &wiped)
+                .or_else(|| gate.doubt(unasked.as_deref()?))
+                .or_else(|| Some(gate.failure_message(blind_spot.as_deref()?)))
         });
         SurveyResult {
             gate_failures: failures.collect(),
@@ -54,6 +57,9 @@ pub(super) fn conclude(
         present.trouble.as_deref().is_some_and(Trouble::has_unreadable_dumps);
     if present.is_urgent() || has_unreadable_dumps && failures.is_empty() {
         failures = args.gate.iter().map(|gate| gate.failure_in_trouble()).collect();
+    }
+    if let Some(server) = &present.denial {
+        output::warn(server.warning());
     }
     for failure in &failures {
         output::error(failure);

@@ -37,6 +37,7 @@ mod scenario;
 mod sentinels;
 mod settings;
 mod trouble;
+mod unchecked;
 
 /// The default of `cluster-node-timeout`.
 const NODE_TIMEOUT_MS: u64 = 15_000;

@@ -6,9 +6,11 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::WhatIfArgs;
+use super::unchecked::Unchecked;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::operate::what_if::evidence::{Evidence, Witness};
+use crate::operate::what_if::promotion::HinderedServer;
 use crate::operate::what_if::trouble::{
     Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Surveyed, Trouble,
     TroubleJson,
@@ -35,6 +37,9 @@ pub(super) struct CurrentState {
     pub examiner: Examiner,
     /// Whether the survey would start from a deployment that lacks a master.
     pub lacks_master: bool,
+    pub unchecked: Unchecked,
+    /// A server that withholds a command or their channel from the sentinels.
+    pub denial: Option<HinderedServer>,
 }
 
 /// The fields that the present state adds to the JSON of a report.
@@ -68,11 +73,21 @@ impl CurrentState {
         let members = Vec::from_iter(world.plan.nodes.iter().map(member));
         let mut warnings = MixedCluster::of_run(&world).warnings();
         warnings.extend(mixes(&members).iter().map(Mix::warning));
-        CurrentState { warnings, examiner: Examiner::of_world(world), ..CurrentState::default() }
+        let unchecked = Unchecked::of_plan(&world.plan);
+        CurrentState {
+            warnings,
+            unchecked,
+            examiner: Examiner::of_world(world),
+            ..CurrentState::default()
+        }
     }
 
     pub fn of_replies(args: &WhatIfArgs, text: &str, evidence: &Evidence) -> CurrentState {
-        let empty = CurrentState::default();
+        let empty = CurrentState {
+            unchecked: Unchecked::of_replies(evidence),
+            denial: HinderedServer::first_denial(evidence),
+            ..CurrentState::default()
+        };
         if evidence.witnesses.iter().any(names_several_masters) {
             return empty;
         }
@@ -144,7 +159,7 @@ impl CurrentState {
 
     /// Returns whether nothing is known to be wrong, so that the deployment may be rearranged.
     pub fn is_healthy(&self) -> bool {
-        self.trouble.is_none() && !self.lacks_master
+        self.trouble.is_none() && !self.lacks_master && self.denial.is_none()
     }
 
     /// Returns whether the trouble is so serious that further failures hardly matter.
@@ -166,6 +181,17 @@ impl CurrentState {
             Some(trouble) => trouble.unknown_timers(),
             None => self.calm.unknown_timers(),
         }
+    }
+
+    /// Says which fatal failures may have gone unnoticed, if any.
+    pub fn blind_spot(&self) -> Option<String> {
+        let has_tried_restarts = self.examiner.restarts.is_some() && self.examiner.has_tried_all();
+        self.unchecked.reason(has_tried_restarts, self.question.is_none())
+    }
+
+    /// Returns whether the verdict rests on more than the layout.
+    pub fn is_conclusive(&self) -> bool {
+        self.examiner.has_tried_all() && self.unchecked.failed_check().is_none()
     }
 
     /// Returns the masters whose restart would lose all their keys.
@@ -195,10 +221,11 @@ impl CurrentState {
 
     /// Returns the first entries of `notes` in JSON: the verdict, the facts and the plans.
     pub fn json_notes(&self) -> Vec<String> {
+        let denial = Vec::from_iter(self.denial.iter().map(HinderedServer::warning));
         let Some(trouble) = &self.trouble else {
-            return [self.warnings.clone(), self.doubts()].concat();
+            return [self.warnings.clone(), self.doubts(), denial].concat();
         };
-        [vec![trouble.verdict()], trouble.facts().to_vec(), trouble.headlines()].concat()
+        [vec![trouble.verdict()], trouble.facts().to_vec(), trouble.headlines(), denial].concat()
     }
 }
 

@@ -142,7 +142,7 @@ impl SurveySummary<'_> {
                 ),
             );
         } else {
-            let is_clear = self.present.examiner.has_tried_all() && !self.present.has_trouble();
+            let is_clear = self.present.is_conclusive() && !self.present.has_trouble();
             report.answer(if is_clear { Tone::Good } else { Tone::Plain }, self.survival());
         }
         let is_survived = self.worst_row().is_none();
@@ -179,7 +179,7 @@ impl SurveySummary<'_> {
             (false, true) => tr!("node, host or zone", "节点、主机或可用区"),
             (true, true) => tr!("node, host, rack or zone", "节点、主机、机架或可用区"),
         };
-        match (self.present.has_trouble(), self.present.examiner.has_tried_all()) {
+        match (self.present.has_trouble(), self.present.is_conclusive()) {
             (true, true) => tr!(
                 "Apart from that, the {subject} has no single point of failure.",
                 "除此之外，{subject}没有单点。"

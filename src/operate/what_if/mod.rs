@@ -26,6 +26,7 @@ pub mod moves;
 pub(crate) mod outages;
 mod places;
 pub(crate) mod procedure;
+pub(crate) mod promotion;
 pub(crate) mod proof;
 pub(crate) mod read;
 pub mod rearrange;

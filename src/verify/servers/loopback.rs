@@ -1,7 +1,7 @@
 //! Remaps a deployment's addresses to 127.0.0.1.
 
 use engine::world::plan::Step;
-use std::{ops::RangeInclusive, sync::Arc};
+use std::{collections::BTreeSet, ops::RangeInclusive, path::Path, sync::Arc};
 
 use super::login::Login;
 use super::proxy;
@@ -175,6 +175,23 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
     }
     if let Some(names) = overridden_settings(plan, Site::Folder) {
         out.push(tr!("the scenario's {names}", "场景中的 {names}"));
+    }
+    let mut files = BTreeSet::new();
+    for node in &plan.nodes {
+        for line in node.conf_text(Site::Folder).lines() {
+            let Some((name, path)) = line.split_once(' ') else { continue };
+            let path = path.trim_matches('"');
+            let is_input = name == "aclfile" || name.starts_with("tls-") && name.ends_with("-file");
+            if is_input && !path.is_empty() && Path::new(path).is_relative() {
+                files.insert(format!("`{line}`"));
+            }
+        }
+    }
+    for line in files {
+        out.push(tr!(
+            "the file of {line}, which a server needs in its folder",
+            "{line} 所指的文件，服务器的目录中必须有它"
+        ));
     }
     out
 }

@@ -188,3 +188,38 @@ fn replicas_log_in_as_their_user_and_a_disabled_command_is_disabled() {
     let status = deployment.script(&["status"]);
     assert_eq!(status.matches("master").count(), 3, "{status}");
 }
+
+#[test]
+#[ignore = "needs Redis: .ci/run servers"]
+fn replicas_and_sentinels_log_in_as_their_users() {
+    require_redis();
+    let scenario = r#"
+        title = "Users"
+        sentinel.conf-files = ["s1.conf", "s2.conf", "s3.conf"]
+        [replication]
+        replicas = 1
+        base-port = PORT
+        [replication.config]
+        user = """
+        default off
+        repl on >replicate +psync +replconf +ping
+        watch on >observe &* +@all
+        """
+        masteruser = "repl"
+        masterauth = "replicate"
+        repl-diskless-sync-delay = 0
+    "#;
+    let sentinel_conf = "
+        sentinel monitor m 127.0.0.1 PORT 2
+        sentinel auth-user m watch
+        sentinel auth-pass m observe
+    ";
+    let (deployment, _) = Deployment::export(scenario, sentinel_conf, 5);
+    let as_watch =
+        |words: &[&'static str]| [&["--user", "watch", "--pass", "observe"], words].concat();
+    deployment.script(&["start"]);
+    deployment.wait_for("n2", &as_watch(&["INFO", "replication"]), "master_link_status:up");
+    deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
+    deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "pubsub"]), "user=watch");
+    deployment.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
+}

@@ -36,6 +36,7 @@ transcripts![
     partial_sentinels,
     partial_slots,
     pastes,
+    permissions,
     readiness,
     refusals,
     roles,

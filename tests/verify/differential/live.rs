@@ -15,13 +15,13 @@ const HUNG: &str = "Connected, but no reply in time";
 const QUICK: [&str; 5] = ["--single", "--trials", "1", "--format", "json"];
 
 /// Returns a reply as redis-cli prints it in a pipe.
-fn ask(servers: &mut Servers, n: usize, command: &str) -> String {
+pub(super) fn ask(servers: &mut Servers, n: usize, command: &str) -> String {
     let reply = servers.ask(n, &command.split(' ').collect::<Vec<_>>());
     assert!(!reply.is_error(), "{command}: {reply}");
     String::from_utf8(reply.to_raw()).expect("text")
 }
 
-fn wait_until(mut is_reached: impl FnMut() -> bool) {
+pub(super) fn wait_until(mut is_reached: impl FnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !is_reached() {
         assert!(Instant::now() < deadline, "the servers do not settle");
@@ -47,7 +47,7 @@ fn what_if(words: &[&str], variables: &[(&str, &str)]) -> Output {
 }
 
 /// Runs the script that `--collect` prints for these arguments.
-fn collect(words: &[&str], variables: &[(&str, &str)]) -> Output {
+pub(super) fn collect(words: &[&str], variables: &[(&str, &str)]) -> Output {
     let script = run(program(["what-if", "--collect"]).args(words), variables).out;
     run(Command::new("sh").args(["-c", &script]), variables)
 }
@@ -151,7 +151,9 @@ fn asks_every_sentinel_and_server() {
     // These users may run nothing but the questions. The ACL log would show any other command.
     for n in 0..6 {
         let user = if n < 3 {
-            format!("reader >{PASSWORD} +config|get +pubsub|numsub")
+            format!(
+                "reader >{PASSWORD} +config|get +pubsub|numsub +client|list +command|info +acl|dryrun"
+            )
         } else {
             format!(
                 "guest >{SENTINEL_PASSWORD} +sentinel|master +sentinel|replicas \

@@ -12,6 +12,7 @@ mod files;
 mod key_lists;
 mod lines;
 mod live;
+mod permissions;
 mod persist;
 mod proxy;
 mod real;

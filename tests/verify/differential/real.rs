@@ -122,7 +122,26 @@ impl Servers {
         servers
     }
 
+    /// Starts `program` once for each port, with these lines.
+    pub fn of_program(program: &str, lines: &[(u16, String)]) -> Servers {
+        let file = |(port, lines): &(u16, String)| {
+            let mut file = ConfFile::server(*port, &[]);
+            file.text += lines;
+            ConfFile { is_sentinel: lines.contains("sentinel monitor"), ..file }
+        };
+        Servers::launch_program(program, lines.iter().map(file).collect())
+    }
+
+    /// Returns what a server has logged so far.
+    pub fn log(&self, n: usize) -> String {
+        self.processes.logs().expect("the logs").swap_remove(n).text
+    }
+
     fn launch(files: Vec<ConfFile>) -> Servers {
+        Servers::launch_program("redis-server", files)
+    }
+
+    fn launch_program(program: &str, files: Vec<ConfFile>) -> Servers {
         let mut plan = Plan::new("real servers", Vec::new());
         let mut homes = Vec::new();
         for mut file in files {
@@ -136,6 +155,7 @@ impl Servers {
             plan.nodes.push(spec);
         }
         let mut processes = Processes::new(&plan, &homes).expect("folders for the servers");
+        processes.program = program.into();
         let all = Vec::from_iter(0..homes.len());
         for &n in &all {
             processes.start(n, false).expect("the server starts");

@@ -47,6 +47,7 @@ impl SentinelFindings<'_> {
         let mut notes = self.present.json_notes();
         notes.extend(already_down_note(&failing_addresses(watch)));
         notes.extend(watch.json_notes());
+        notes.extend(self.present.unchecked.note());
         notes.extend(advice.rejection.as_ref().and_then(Rejection::why_withheld));
         SentinelReportJson {
             present: self.present.json(),

@@ -21,6 +21,7 @@ use crate::operate::what_if::advice::sentinels::{SentinelAdvice, find_advice, no
 use crate::operate::what_if::evidence::{Address, Evidence, Reading};
 use crate::operate::what_if::loss::{ClassReason, Unit, are_two};
 use crate::operate::what_if::outages::{Downtime, Outages};
+use crate::operate::what_if::promotion::HinderedServer;
 use crate::operate::what_if::sentinels::{Judged, Watch};
 use crate::operate::what_if::survey::Observer as _;
 use crate::operate::what_if::trial::{fault_of, outages_in};
@@ -33,6 +34,8 @@ struct SentinelCase {
     judged: Judged,
     /// Why it is fatal, if the layout would survive it.
     objection: Option<Objection>,
+    /// The replica that the sentinels may not promote, if only that makes it fatal.
+    denial: Option<HinderedServer>,
     /// Double failures, and failures that cause no failover, are not simulated.
     outages: Outages,
 }
@@ -99,8 +102,16 @@ fn survey<'a>(
     let processes = watch.processes.iter();
     let surveyed = processes.map(|p| Surveyed { address: &p.addr, id: "", is_down: p.down });
     present.prepare_survey(args, evidence, &Vec::from_iter(surveyed));
+    let promotions = present.unchecked.check_promotions(watch, evidence);
     for cases in [&mut singles, &mut doubles] {
         submit(cases, &down, &mut present.examiner, job);
+        for case in cases.iter_mut().filter(|case| case.judged.class != Class::Fatal) {
+            if let Some(server) = promotions.denial(watch, &case.lost()) {
+                case.judged.class = Class::Fatal;
+                case.judged.why = Lang::En.scope(|| server.describe());
+                case.denial = Some(server.clone());
+            }
+        }
     }
     // Changes are sought by the rules of the layout, so those must agree with the drills.
     let is_overruled = singles.iter().any(|case| case.is_overruled(watch));
@@ -178,7 +189,7 @@ fn submit(cases: &mut [SentinelCase], down: &BTreeSet<usize>, examiner: &mut Exa
 impl SentinelCase {
     fn of(watch: &Watch, units: Vec<Unit>) -> SentinelCase {
         let judged = watch.judge_units(&units);
-        SentinelCase { judged, units, objection: None, outages: Outages::default() }
+        SentinelCase { judged, units, objection: None, denial: None, outages: Outages::default() }
     }
 
     fn is_overruled(&self, watch: &Watch) -> bool {

@@ -71,6 +71,7 @@ impl SentinelFindings<'_> {
             ));
         }
         notes.extend(watch.notes.iter().cloned());
+        notes.extend(self.present.unchecked.note());
         notes
     }
 
@@ -90,10 +91,11 @@ impl SentinelFindings<'_> {
                     targets: case.units.iter().map(|unit| FailedUnit::of(unit, noun)).collect(),
                     class,
                     staggered: None,
-                    reason: match &case.objection {
-                        Some(objection) => ClassReason::same(objection.describe()),
-                        None if case.is_overruled(watch) => ClassReason::survived(),
-                        None => watch.reason(&case.lost()),
+                    reason: match (&case.objection, &case.denial) {
+                        (Some(objection), _) => ClassReason::same(objection.describe()),
+                        (_, Some(server)) => ClassReason::same(server.describe()),
+                        _ if case.is_overruled(watch) => ClassReason::survived(),
+                        _ => watch.reason(&case.lost()),
                     },
                     guessed: is_guess.then(|| tr!("the queried sentinel", "被询问的哨兵")),
                     outages: &case.outages,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::permissions::Permissions;
 use super::records::NumberedRecord;
 use super::{Address, Complaint, Fields, Silence, Witness};
 use engine::redis_output::NodeName;
@@ -75,6 +76,7 @@ impl MergedWitness {
         witness.fields.extend(later.witness.fields);
         witness.lists_all_masters |= later.witness.lists_all_masters;
         witness.refusals.extend(later.witness.refusals);
+        witness.permissions.0.extend(later.witness.permissions.0);
         replace_records(witness, later.witness.records.numbered);
         self.sources.extend(later.sources);
         self.last_mention = self.last_mention.max(later.last_mention);
@@ -101,6 +103,11 @@ impl WitnessMerger {
     pub fn add_refusal(&mut self, source: &ReplySource, command: &'static str, error: String) {
         let index = self.entry_of(source);
         self.entries[index].witness.refusals.insert(command, error);
+    }
+
+    pub fn permissions(&mut self, source: &ReplySource) -> &mut Permissions {
+        let index = self.entry_of(source);
+        &mut self.entries[index].witness.permissions
     }
 
     pub fn add_fields(&mut self, source: &ReplySource, fields: Fields) {

@@ -9,6 +9,7 @@ mod fields;
 mod gap;
 pub(crate) mod live;
 mod merger;
+mod permissions;
 mod read;
 mod records;
 mod skim;
@@ -26,6 +27,7 @@ pub(crate) use engine::redis_output::Address;
 use engine::redis_output::paste::CliLogin;
 use engine::redis_output::{NodeName, NodesText, subfields};
 pub(crate) use gap::Gap;
+pub(crate) use permissions::Hindrance;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
 pub(crate) use records::{NumberedRecord, Records};
 pub(crate) use skim::skim;
@@ -192,6 +194,7 @@ pub(crate) struct Witness {
     pub lists_all_masters: bool,
     /// The errors in reply to the questions that only add details, by command.
     pub refusals: BTreeMap<&'static str, String>,
+    permissions: permissions::Permissions,
 }
 
 impl Witness {

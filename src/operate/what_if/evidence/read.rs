@@ -3,6 +3,7 @@
 use super::fields::{short_reply, take_info};
 use super::gap::{self, Gap, last_line};
 use super::merger::{ReplySource, WitnessMerger};
+use super::permissions::Permissions;
 use super::records::{self, ANSWERS, NumberedRecord, has_records};
 use super::trouble::{TroubleLine, looks_like_trouble, shown, trouble};
 use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
@@ -193,6 +194,10 @@ impl ReplyCollector<'_> {
     fn exchange(&mut self, exchange: &Exchange<'_>) -> Result<(), Vec<Error>> {
         let question = &exchange.question;
         let source = ReplySource::of(question);
+        if Permissions::are_asked_by(question) {
+            self.merger.permissions(&source).add(question, &exchange.output);
+            return Ok(());
+        }
         let expects_reply =
             matches!(Expected::on_screen(question), Expected::Lines | Expected::Masters);
         let mut lines = exchange.output.clone();

@@ -11,6 +11,7 @@
 # PATIENCE           seconds to wait for a reply
 
 first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''
+requests='' most_users=''
 
 ask_node() {
     : questions for a node
@@ -119,9 +120,43 @@ visit() {
         first) ask info ;;
         node) ask_node ;;
         sentinel) ask_sentinel ;;
-        server) ask_server ;;
+        server) ask_server && ask_permissions ;;
         counts) count_keys ;;
     esac >"$3"
+}
+
+# Prints the clients of a type that may be sentinels, and adds them to the file $reply.clients.
+ask_clients() {
+    ask client list type "$1" | awk '
+        !/^id=/ { print; next }
+        {
+            line = ""
+            for (i = 1; i <= NF; i++) if ($i ~ /^(name|sub|user)=/) line = line (line ? " " : "") $i
+        }
+        line ~ /^name=sentinel-[^ ]*-(cmd|pubsub) / { named = named line "\n" }
+        line ~ /^name= sub=1( |$)/ { unnamed = unnamed line "\n" }
+        END { printf "%s", named ? named : unnamed }' | tee -a "$reply.clients"
+}
+
+# Asks whether the sentinels may send the commands of a failover. Prints no hash of a password.
+ask_permissions() {
+    : >"$reply.clients"
+    ask_clients pubsub
+    grep -q '^name=sentinel-' "$reply.clients" || ask_clients normal
+    for request in $requests; do
+        ask command info "${request%%,*}" | sed '3,$d'
+        grep -q . "$reply" || ask command list filterby pattern "${request%%,*}"
+    done
+    sed -n 's/^name=.* user=//p' "$reply.clients" | sort -u | head -n "$most_users" |
+        while read -r name; do
+            for request in $requests; do
+                # shellcheck disable=SC2046 # a list of words
+                ask acl dryrun "$name" $(echo "$request" | tr , ' ') | sed 's/^OK$/+OK/'
+            done
+            grep -q '^ERR Unknown subcommand' "$reply" || continue
+            ask acl getuser "$name" |
+                awk 'NR == 1 || /^(ERR|NOPERM) / || previous == "commands"; { previous = $0 }'
+        done
 }
 
 # Counts the keys of the slots in the file $folder/counts, with one connection.

@@ -4,6 +4,7 @@
 //! [`script`] returns a shell script that does the same.
 
 mod logins;
+mod permissions;
 mod replies;
 mod shell;
 mod target;
@@ -256,7 +257,13 @@ fn ask_named_processes(
 
 fn ask_all(leads: &[Lead<'_>], logins: &Logins) -> Vec<Visit> {
     in_parallel(leads, |Lead { address, asked, .. }| {
-        Visit::of(address, &logins.of(*asked), &questions(*asked))
+        let logins = logins.of(*asked);
+        let mut visit = Visit::of(address, &logins, &questions(*asked));
+        if *asked == Asked::Server && visit.witness.silence.is_none() {
+            // What the transcript then lacks is reported as not checked.
+            let _ = permissions::ask(address, &logins, &mut visit.transcript);
+        }
+        visit
     })
 }
 

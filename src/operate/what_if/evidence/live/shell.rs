@@ -1,6 +1,8 @@
 //! The shell script that collects evidence where Slotscope cannot connect itself.
 
+use super::permissions::MAX_USERS;
 use super::{LiveTarget, MAX_COUNTS, MAX_PROCESSES, TIMEOUT_S};
+use crate::operate::what_if::evidence::permissions::REQUESTS;
 use crate::operate::what_if::evidence::{Asked, HUNG, questions};
 use crate::support::files::shell_quote;
 
@@ -24,6 +26,8 @@ pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
         ("most", &MAX_PROCESSES.to_string()),
         ("most_counts", &MAX_COUNTS.to_string()),
         ("hung", HUNG),
+        ("requests", &REQUESTS.map(|request| request.replace(' ', ",")).join(" ")),
+        ("most_users", &MAX_USERS.to_string()),
     ]
     .map(|(name, value)| format!("{name}={}", shell_quote(value)));
     include_str!("collect.sh")
@@ -31,7 +35,8 @@ pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
         .replace(": questions for a sentinel", &shell_questions(Asked::Sentinel(GROUP_VARIABLE)))
         .replace(": questions for a server", &shell_questions(Asked::Server))
         .replace(
-            "first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''",
+            "first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''\n\
+             requests='' most_users=''",
             &settings.join("\n"),
         )
 }

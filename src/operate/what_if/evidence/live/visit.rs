@@ -103,7 +103,11 @@ pub(super) fn count_keys(
 
 /// Asks the first question on a connection. A password is only sent if the process asks for one, or
 /// if it belongs to a named user, who may be allowed more than the default user.
-fn ask_first(connection: &mut Connection, logins: &[&Login], words: &[&str]) -> io::Result<Value> {
+pub(super) fn ask_first(
+    connection: &mut Connection,
+    logins: &[&Login],
+    words: &[&str],
+) -> io::Result<Value> {
     if logins.iter().all(|login| login.user.is_none()) {
         let reply = connection.ask(words)?;
         if logins.is_empty() || !is_error(&reply, "NOAUTH") {
@@ -138,7 +142,7 @@ fn is_error(reply: &Value, code: &str) -> bool {
 
 /// Connects to the first IP address that accepts. The error is a refusal only if no address that
 /// may be the process's has stayed silent.
-fn connect(address: &Address) -> io::Result<Connection> {
+pub(super) fn connect(address: &Address) -> io::Result<Connection> {
     let mut errors = Vec::new();
     for to in resolve(address)?.into_iter().take(MAX_IPS) {
         match Connection::open(to, TIMEOUT) {
