@@ -4,8 +4,10 @@
 use std::{collections::BTreeSet, fmt::Display, path::Path};
 
 use super::provenance::{Files, HIDDEN};
-use crate::support::files;
+use crate::support::{files, report::wrap::shorten};
 use engine::base::{Error, Lang, localized, text, tr};
+
+const MAX_LINE_COLUMNS: usize = 100;
 
 /// The differences between two provenances.
 pub(crate) struct Differences<'a> {
@@ -148,17 +150,11 @@ fn lines_missing_from(lines: &[String], other: &[String]) -> Option<String> {
     let other: BTreeSet<&str> = other.iter().map(|line| line.trim()).collect();
     let mut missing = lines.iter().map(|line| line.trim()).filter(|line| !other.contains(line));
     let some = missing.by_ref().take(MAX_SHOWN);
-    let mut shown = Vec::from_iter(some.map(|line| format!("`{}`", truncate_line(line))));
+    let mut shown =
+        Vec::from_iter(some.map(|line| format!("`{}`", shorten(line, MAX_LINE_COLUMNS))));
     let rest = missing.count();
     if rest > 0 {
         shown.push(tr!("{rest} more", "另外 {rest} 行"));
     }
     if shown.is_empty() { None } else { Some(shown.join(", ")) }
-}
-
-fn truncate_line(line: &str) -> String {
-    const MAX_CHARS: usize = 100;
-    line.char_indices()
-        .nth(MAX_CHARS)
-        .map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
 }

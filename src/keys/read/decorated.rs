@@ -3,6 +3,7 @@
 
 use super::source::is_fence;
 use crate::keys::display_key;
+use crate::support::report::wrap::shorten;
 use engine::base::tr;
 
 /// Returns a note about decoration in the start of a list.
@@ -53,8 +54,8 @@ fn part_of_keys(what: &str, line: &str) -> String {
 }
 
 fn shortened(line: &str) -> String {
-    const MAX_CHARS: usize = 40;
-    display_key(line.chars().take(MAX_CHARS).collect::<String>().replace('\t', " ").as_bytes())
+    const MAX_COLUMNS: usize = 40;
+    display_key(shorten(&line.replace('\t', " "), MAX_COLUMNS).as_bytes())
 }
 
 /// Returns the lines whose number is one more or less than that of their neighbour.

@@ -1,7 +1,7 @@
 //! Formats measurements, some of which are only lower bounds.
 
 use crate::lab::bounds::Value;
-use crate::support::report::{bytes, fine_percent, grouped, percent, wrap::width};
+use crate::support::report::{bytes, fine_percent, grouped, percent};
 use engine::base::Dur;
 
 /// What a number measures. This decides how it is written.
@@ -69,16 +69,6 @@ pub(super) fn capitalised(text: &str) -> String {
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
-/// Shortens a text to this many columns, and ends it with `…` if it was longer.
-pub(crate) fn cut(text: &str, columns: usize) -> String {
-    if width(text) <= columns {
-        return text.into();
-    }
-    let ends = text.char_indices().map(|(end, _)| end);
-    let end = ends.take_while(|&end| width(&text[..end]) < columns).last().unwrap_or(0);
-    format!("{}…", &text[..end])
-}
-
 /// Makes a name safe to print, and truncates it to `width` characters.
 pub(crate) fn name(text: &str, width: usize) -> String {
     let mut shown: Vec<char> = text.chars().map(|c| if c.is_control() { '?' } else { c }).collect();
@@ -120,9 +110,5 @@ mod tests {
         }
         assert_eq!(name("a\u{1b}[2J", 9), "a?[2J");
         assert_eq!(name("abcdef", 4), "abc~");
-        assert_eq!(
-            [cut("abcd", 4), cut("abcde", 4), cut("主节点宕机", 6)],
-            ["abcd", "abc…", "主节…"]
-        );
     }
 }

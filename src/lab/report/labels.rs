@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{format::cut, study::Study};
+use super::study::Study;
 use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::scenario::vary::Setting;
 use crate::scenario::{faults::FAULT, has_key};
-use crate::support::report::{counted, wrap::width};
+use crate::support::report::counted;
+use crate::support::report::wrap::{shorten, width};
 use engine::base::{Lang, tr};
 use engine::world::plan::Action;
 
@@ -143,7 +144,7 @@ impl Study<'_> {
         }
         let room = MAX_NAME * self.variant_sweeps().clamp(1, 2);
         let fitting = [whole.join(" "), short.join(" ")].into_iter().find(|it| width(it) <= room);
-        fitting.unwrap_or_else(|| cut(&self.variant_label(point), room))
+        fitting.unwrap_or_else(|| shorten(&self.variant_label(point), room))
     }
 }
 
@@ -152,7 +153,7 @@ pub(super) fn sweep_values(sweep: &Sweep) -> Vec<String> {
     let settings = sweep.settings();
     let write = |setting: &Setting| match setting.duration() {
         Some(time) if setting.key != SCENARIO => time.readable(),
-        _ => cut(&setting.value, MAX_VALUE),
+        _ => shorten(&setting.value, MAX_VALUE),
     };
     let values: Vec<String> = settings.iter().map(write).collect();
     if values.iter().collect::<BTreeSet<_>>().len() == values.len() {

@@ -1,11 +1,20 @@
 //! Widths of text, and line breaking for English and Chinese.
 
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm, core::Word};
+use unicode_truncate::UnicodeTruncateStr as _;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// Returns the width of `text` in columns.
 pub fn width(text: &str) -> usize {
     text.width()
+}
+
+/// Truncates text to at most `columns`, ending it with an ellipsis if anything was cut.
+pub fn shorten(text: &str, columns: usize) -> String {
+    if width(text) <= columns {
+        return text.into();
+    }
+    format!("{}…", text.unicode_truncate(columns.saturating_sub(1)).0)
 }
 
 /// Returns whether a character takes two columns, as Chinese ones do.
@@ -118,6 +127,13 @@ fn is_last_character(after: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn shortens_text_to_its_columns() {
+        assert_eq!(shorten("abcdef", 4), "abc…");
+        assert_eq!(shorten("abcd", 4), "abcd");
+        assert_eq!(shorten("主节点死了", 8), "主节点…");
+    }
 
     #[test]
     fn breaks_lines_by_the_rules_of_each_language() {

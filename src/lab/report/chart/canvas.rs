@@ -7,10 +7,10 @@ use plotters::style::FontStyle;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::Axis;
+use crate::lab::report::Scale;
 use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
-use crate::lab::report::{Scale, format::cut};
 use crate::support::files::printable;
-use crate::support::report::wrap::width;
+use crate::support::report::wrap::{shorten, width};
 use engine::base::tr;
 
 pub(super) const WIDTH: f64 = 1280.0;
@@ -83,7 +83,7 @@ impl Font {
 
 /// Shortens a text to this many pixels.
 pub(super) fn fit(text: &str, font: Font, room: f64) -> String {
-    cut(text, font.columns(room))
+    shorten(text, font.columns(room))
 }
 
 /// Returns the colour of a series. Each further round through the palette is paler.

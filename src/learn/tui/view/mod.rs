@@ -11,13 +11,13 @@ mod widgets;
 
 use ratatui::{Frame, buffer::Buffer, layout::Rect};
 
+pub(super) use crate::support::report::wrap::shorten;
 pub(super) use widgets::clear;
 
 use self::widgets::{bar, popup, put, put_line};
-use super::lesson::wrap::width;
 use super::{SMALLEST, model::Model, stage, theme::Ink};
 use crate::support::files::acts;
-use crate::support::report::wrap::padded;
+use crate::support::report::wrap::{padded, width};
 use engine::base::tr;
 
 /// Draws the whole screen.
@@ -69,33 +69,5 @@ pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: Stri
     let lines = [size, needs, tr!(m.lang, "Press Ctrl-C to quit.", "按 Ctrl-C 退出。")];
     for (i, line) in lines.iter().enumerate() {
         put(frame, all, i as u16, line, m.theme.style(Ink::Text));
-    }
-}
-
-/// Truncates text to at most `cells` columns, ending it with an ellipsis if anything was cut.
-pub fn shorten(text: &str, cells: usize) -> String {
-    if width(text) <= cells {
-        return text.to_string();
-    }
-    let mut out = String::new();
-    let mut left = cells.saturating_sub(1);
-    for c in text.chars() {
-        let Some(rest) = left.checked_sub(width(c.encode_utf8(&mut [0; 4]))) else { break };
-        left = rest;
-        out.push(c);
-    }
-    out.push('…');
-    out
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shortens_text_to_its_columns() {
-        assert_eq!(shorten("abcdef", 4), "abc…");
-        assert_eq!(shorten("abcd", 4), "abcd");
-        assert_eq!(shorten("主节点死了", 8), "主节点…");
     }
 }

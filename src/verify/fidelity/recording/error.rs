@@ -5,12 +5,13 @@ use std::{cell::Cell, fmt, io};
 use serde::de;
 
 use super::MAX_BYTES;
+use crate::support::report::wrap::shorten;
 use engine::base::{Error, Localized, tr};
 
 /// How much of a line is shown on each side of an error.
 const CHARS_BEFORE: usize = 36;
 const CHARS_AFTER: usize = 24;
-const MAX_QUOTED_CHARS: usize = 200;
+const MAX_QUOTED_COLUMNS: usize = 200;
 const MIB: u64 = 1024 * 1024;
 
 /// Why a file can't be used as a recording.
@@ -204,8 +205,7 @@ pub(super) fn reject<E: de::Error>(problem: &str, help: Localized) -> E {
     E::custom(problem)
 }
 
-/// Makes text from a file safe to print, and truncates it to [`MAX_QUOTED_CHARS`].
+/// Makes text from a file safe to print, and truncates it to [`MAX_QUOTED_COLUMNS`].
 pub(super) fn escape(text: &str) -> String {
-    let shown: String = text.chars().filter(|c| !c.is_control()).take(MAX_QUOTED_CHARS).collect();
-    if text.chars().count() > MAX_QUOTED_CHARS { shown + "…" } else { shown }
+    shorten(&text.replace(char::is_control, ""), MAX_QUOTED_COLUMNS)
 }
