@@ -22,10 +22,7 @@ pub mod fidelity {
 }
 
 pub mod files {
-    pub use crate::support::files::{
-        printable,
-        table::{Row, Rows},
-    };
+    pub use crate::support::files::printable;
 }
 
 pub mod hunt {

@@ -5,7 +5,6 @@ use std::io::{BufRead, BufReader, Read};
 
 use super::{odd::OddKeys, read::source::is_fence};
 use crate::slot::key_slot;
-use crate::support::files::decode_lossy;
 use crate::support::files::lookalike::{Lookalike, ascii};
 use engine::base::{Error, error, tr};
 
@@ -60,7 +59,7 @@ impl SplitWarnings {
 /// the separator may be anywhere.
 fn separator_in(key: &[u8], is_alone: bool) -> Option<char> {
     let is_separator = |c: &char| matches!(ascii(*c), ',' | ';' | '|' | ' ' | '"' | '\'');
-    let key = decode_lossy(key);
+    let key = String::from_utf8_lossy(key);
     if is_alone {
         key.chars().find(is_separator)
     } else {
@@ -104,7 +103,6 @@ impl<R: Read> Groups<R> {
             ));
         }
         notes.extend(warnings.odd_keys.lookalike_note());
-        notes.extend(warnings.odd_keys.nul_note());
         notes
     }
 
@@ -121,7 +119,7 @@ impl<R: Read> Groups<R> {
             }
             let keys = || line.split(u8::is_ascii_whitespace).filter(|key| !key.is_empty());
             let Some(first_slot) = keys().next().map(key_slot) else { continue };
-            if keys().nth(1).is_none() && is_fence(&decode_lossy(line.trim_ascii())) {
+            if keys().nth(1).is_none() && is_fence(&String::from_utf8_lossy(line.trim_ascii())) {
                 self.warnings.fence.get_or_insert(self.line_number);
                 continue;
             }

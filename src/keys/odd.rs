@@ -10,21 +10,14 @@ pub struct OddKeys {
     with_lookalike: u64,
     /// The lookalike with the lowest code point, which does not depend on the order of the keys.
     example: Option<Lookalike>,
-    with_nul: u64,
     not_utf8: u64,
 }
 
 impl OddKeys {
-    /// Returns whether no key in these bytes can be odd. This is much faster than [`OddKeys::add`].
-    pub fn is_plain_ascii(bytes: &[u8]) -> bool {
-        bytes.iter().fold(true, |plain, byte| plain & matches!(byte, 1..0x80))
-    }
-
     pub fn add(&mut self, key: &[u8]) {
-        if OddKeys::is_plain_ascii(key) {
+        if key.is_ascii() {
             return;
         }
-        self.with_nul += u64::from(key.contains(&0));
         let Ok(text) = str::from_utf8(key) else {
             self.not_utf8 += 1;
             return;
@@ -38,7 +31,6 @@ impl OddKeys {
     pub fn merge(&mut self, other: OddKeys) {
         self.with_lookalike += other.with_lookalike;
         self.example = self.example.into_iter().chain(other.example).min();
-        self.with_nul += other.with_nul;
         self.not_utf8 += other.not_utf8;
     }
 
@@ -51,20 +43,6 @@ impl OddKeys {
             keys_contain(self.with_lookalike),
             example.fix()
         ))
-    }
-
-    /// Returns the note for text files, in which a NUL byte is a sign of UTF-16.
-    pub fn nul_note(&self) -> Option<String> {
-        (self.with_nul > 0).then(|| {
-            tr!(
-                "{} a NUL byte, which counts as part of the key. If some of the file is UTF-16, \
-                 as after `>>` in PowerShell, save all of it as UTF-8; if NUL ends each key, use \
-                 --null",
-                "{} NUL 字节，它算作键的一部分。如果文件有一部分是 UTF-16（例如在 PowerShell \
-                 中用过 `>>`），请整个另存为 UTF-8；如果每个键以 NUL 结尾，请用 --null",
-                keys_contain(self.with_nul)
-            )
-        })
     }
 
     /// Returns the note for tables, which spreadsheets save in the encoding of the system.

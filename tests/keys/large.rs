@@ -29,7 +29,7 @@ fn with_endless_input(args: &[&str], unit: &[u8], most: usize) -> (Output, usize
 fn rejects_endless_lines_early() {
     for (args, unit, reason) in [
         (&["--keys", "-", "--csv"][..], &b"key"[..], "line 1: a row of more than 16 MiB"),
-        (&["--keys", "-", "--csv"], b"\"key\n", "follows a closing quote"),
+        (&["--keys", "-", "--csv"], b"\"key\n", "line 1: a quote is never closed"),
         (&["--keys", "-", "--csv"], b"k,1,2,", "line 1: more than 16384 cells"),
         (&["--groups", "-"], b"{a}1 b ", "line 1 is longer than 4 MiB"),
     ] {

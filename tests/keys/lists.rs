@@ -83,10 +83,42 @@ fn reads_csv_from_rdb_tools() {
     assert_eq!(*as_table.keys_in_slot_of(b"foo"), 1);
     assert_eq!(*as_table.keys_in_slot_of(b"a,b"), 1);
 
-    let as_list = count(&[], table);
-    assert_eq!(as_list.report["keys"], 3);
-    as_list
-        .assert_note("treated as one key per line, but it has a header: use --csv to read a table");
+    assert_eq!(count(&[], table).report, as_table.report);
+}
+
+#[test]
+fn a_table_with_a_header_needs_no_option() {
+    let slots = |options: &[&str], text: &str| {
+        let args = [&["--keys", "-", "--format", "csv"], options].concat();
+        super::text(&with_input(&args, text.as_bytes()))
+    };
+    let plain = slots(&[], "user:1\na,b\nfoo\n");
+    for table in [
+        "key,bytes\nuser:1,100\n\"a,b\",100\nfoo,100\n",
+        ",key\n0,user:1\n1,\"a,b\"\n2,foo\n",
+        ",0\n0,user:1\n1,\"a,b\"\n2,foo\n",
+        "\"\",\"x\"\n\"1\",\"user:1\"\n\"2\",\"a,b\"\n\"3\",\"foo\"\n",
+        "Keys of the shop;\r\n;\r\nTeam;Key\r\nweb;user:1\r\nweb;a,b\r\napp;foo\r\n",
+        "name\tkey\tttl\nAnna\tuser:1\t5\nBo\ta,b\t5\nCy\tfoo\t5\n",
+    ] {
+        assert_eq!(slots(&[], table), plain, "{table}");
+        assert_eq!(slots(&["--csv"], table), plain, "{table}");
+    }
+}
+
+#[test]
+fn keys_with_commas_are_no_table() {
+    for list in [
+        "a,b\nc,d\ne,f\n",
+        "user:1,10\nuser:2,20\nuser:3,30\n",
+        "name,anna\nname,bo\nname,cy\n",
+        "geo,lat,lon\ngeo,1,2\ngeo,3,4\n",
+        "key,size\nuser:1\nuser:2\n",
+        "user:1\nname,anna\ncity,rome\n",
+        "name\nage\ncity\n",
+    ] {
+        assert_eq!(count(&[], list).report, count(&["--raw"], list).report, "{list}");
+    }
 }
 
 #[test]

@@ -224,7 +224,10 @@ fn count(
         rdb::count(input, reading)
     } else {
         let expected = if args.csv { ExpectedList::Table } else { ExpectedList::Any };
-        format::count(KeyList::new(input)?, expected, reading)
+        let mut list = KeyList::new(input)?;
+        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+        list.is_named_like_table = extension == "csv" || extension == "tsv";
+        format::count(list, expected, reading)
     }
 }
 

@@ -288,7 +288,7 @@ fn check_groups(path: &Path, layout: &SlotOwners, format: Format) -> Result<Exit
     list.normalize_line_endings();
     print_notes(path, &list.notes);
     print_notes(path, decorated::decoration_note(&list.start).as_slice());
-    let mut groups = Groups::new(list.into_reader());
+    let mut groups = Groups::new(list.into_text());
     let printed = match format {
         Format::Json => groups::print_json(&mut groups, layout),
         Format::Text => groups::show(&mut groups, layout, &path.display().to_string()),

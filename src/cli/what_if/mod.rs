@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use super::destinations::{Destinations, FileKind};
 use super::exit::finish;
-use super::input::{join_errors, read_paste};
+use super::input::{join_errors, read_hosts, read_paste};
 use super::options::{Format, parse_milliseconds, parse_version};
 use super::output;
 use crate::operate::what_if::evidence::live::{self, LiveTarget};
@@ -199,6 +199,10 @@ impl NamedText {
         Ok(NamedText { name: path.display().to_string(), text: read_paste(path)? })
     }
 
+    fn read_hosts(path: &Path) -> Result<NamedText, Error> {
+        Ok(NamedText { name: path.display().to_string(), text: read_hosts(path)? })
+    }
+
     /// Reads the replies from a file, or asks the deployment if NODES are URLs.
     fn read_or_collect(args: &WhatIfArgs) -> Result<NamedText, Error> {
         let path = args.nodes.first().cloned().unwrap_or_default();
@@ -236,7 +240,7 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
         return print_script(args);
     }
     super::notes::note_caveat(args.version);
-    let hosts = args.hosts.as_deref().map(NamedText::read).transpose()?;
+    let hosts = args.hosts.as_deref().map(NamedText::read_hosts).transpose()?;
     let input = Input::read(args)?;
     Destinations::default()
         .file("--save", FileKind::UsersWork, args.save.as_deref())

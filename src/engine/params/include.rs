@@ -175,23 +175,6 @@ fn current_folder(ancestors: &[PathBuf]) -> &Path {
     ancestors.last().and_then(|file| file.parent()).unwrap_or(Path::new(""))
 }
 
-/// Decodes a file whose comments are in an unknown encoding, replacing each non-ASCII byte in a
-/// comment with `?`. Returns `None` if the other lines are not UTF-8, or if the file contains NUL
-/// or exceeds the size limit.
-pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
-    if bytes.len() > MAX_CONF_BYTES || bytes.contains(&0) {
-        return None;
-    }
-    for line in bytes.split_mut(|&b| b == b'\n') {
-        if line.trim_ascii_start().starts_with(b"#") {
-            for b in line.iter_mut().filter(|b| !b.is_ascii()) {
-                *b = b'?';
-            }
-        }
-    }
-    String::from_utf8(bytes).ok()
-}
-
 enum IncludeError {
     TooDeep,
     Cycle(Vec<PathBuf>),
@@ -342,15 +325,6 @@ mod tests {
             follow(&chain).mistakes[0].message,
             "includes are nested more than 16 levels deep"
         );
-    }
-
-    #[test]
-    fn accepts_comments_in_any_encoding() {
-        assert_eq!(
-            ascii_comments(b"  # Gr\xf6\xdfe\nport 1\n".to_vec()).as_deref(),
-            Some("  # Gr??e\nport 1\n")
-        );
-        assert_eq!(ascii_comments(b"requirepass Gr\xf6\xdfe\n".to_vec()), None);
     }
 
     #[test]

@@ -38,9 +38,7 @@ pub use field::{
 };
 pub use free_text::takes_free_text;
 pub use ignored::without_effect;
-pub use include::{
-    BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes,
-};
+pub use include::{BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, follow_includes};
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit, parse_memory};
 pub(crate) use later::RDB_VERSION_CHECK;
 pub(crate) use later::*;

@@ -3,7 +3,6 @@
 use memchr::{memchr, memchr_iter};
 
 use super::{KeyCounts, Reading, delimited::Delimiter};
-use crate::keys::odd::OddKeys;
 use crate::slot::{Keys, Load, key_slots};
 
 /// Number of keys per batch, chosen so that their offsets and slots fit in the L1 cache.
@@ -74,7 +73,7 @@ impl BatchCounter {
             }
         }
         self.count_tags(block, first as usize, last as usize);
-        if !OddKeys::is_plain_ascii(&block[first as usize..last as usize]) {
+        if !block[first as usize..last as usize].is_ascii() {
             for (&start, &end) in self.starts.iter().zip(&self.ends) {
                 self.counted.odd_keys.add(&block[start as usize..end as usize]);
             }

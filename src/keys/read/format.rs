@@ -1,7 +1,7 @@
 //! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is
 //! ambiguous, the whole list is counted under both interpretations.
 
-use super::csv::{count_csv, detect_shape, is_table_of_slots};
+use super::csv::{count_csv, is_table, is_table_of_slots};
 use super::delimited::count_delimited;
 use super::reply::is_resp;
 use super::source::KeyList;
@@ -39,12 +39,14 @@ impl ListFormat {
         if is_resp(sample) {
             return ListFormat::Resp;
         }
-        if !is_quoted_table(sample) && quoted::is_array(sample, list.extent) {
+        let has_header = is_table(list);
+        if !has_header && quoted::is_array(sample, list.extent) {
             return ListFormat::Array;
         }
         match (terminal::detect_terminal_output(sample, list.extent), expected) {
             (Some(TerminalStyle::Numbered), _) => ListFormat::Terminal,
             (_, ExpectedList::Table) => ListFormat::Table,
+            _ if has_header => ListFormat::Table,
             (Some(TerminalStyle::OnlyQuoted), ExpectedList::Any) => ListFormat::Terminal,
             (None, ExpectedList::Any) => ListFormat::Lines,
         }
@@ -87,7 +89,7 @@ pub fn count(
         list.normalize_line_endings();
     }
     if is_table_of_slots(&list.start) {
-        return count_csv(list.into_reader(), reading);
+        return count_csv(list.into_text(), reading);
     }
     if slot_stats::is_reply(&list.start) {
         return slot_stats::read(list.into_reader(), reading);
@@ -99,7 +101,7 @@ pub fn count(
     }
     let format = ListFormat::detect(&list, expected);
     let has_rows = list.start.trim_ascii().contains(&b'\n');
-    let is_table = has_rows && (format == ListFormat::Table || has_header(&list.start));
+    let is_table = has_rows && format == ListFormat::Table;
     let mut mistake = wrong_file::known(&list.start);
     // Tables and --bigkeys have numbers and repeated words by their nature.
     if mistake.is_none() && !is_table && format != ListFormat::Bigkeys {
@@ -116,12 +118,18 @@ pub fn count(
     }
     let mut notes = list.notes.clone();
     notes.extend(format.note(array_line));
+    if format == ListFormat::Table && expected == ExpectedList::Any {
+        notes.push(tr!(
+            "read as a table with a header; --raw treats each line as a key",
+            "按带表头的表格读取；--raw 会把每一行当作一个键"
+        ));
+    }
     let mut counted = match format {
         ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader(), reading)?,
         ListFormat::Resp => resp::count(list.into_reader(), reading)?,
         ListFormat::Array => quoted::count_array(list.into_reader(), reading)?,
         ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), reading)?,
-        ListFormat::Table => count_csv(list.into_reader(), reading)?,
+        ListFormat::Table => count_csv(list.into_text(), reading)?,
         ListFormat::Lines => count_lines(list, &mut notes, reading)?,
     };
     counted.notes.splice(..0, notes);
@@ -134,18 +142,12 @@ fn count_lines(
     notes: &mut Vec<String>,
     reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
-    if has_header(&list.start) {
-        notes.push(tr!(
-            "treated as one key per line, but it has a header: use --csv to read a table",
-            "按每行一个键处理，但文件有表头：读取表格请用 --csv"
-        ));
-    }
     let sample = &list.start;
     notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
     notes.extend(wrong_file::repetition_note(sample));
     let end = list.delimiter();
     let has_bom = list.has_bom;
-    let counted = count_delimited(list.into_reader(), end, reading)?;
+    let counted = count_delimited(list.into_text(), end, reading)?;
     let mut left_out = Vec::new();
     if has_bom {
         left_out.push(tr!("the byte-order mark at the start", "开头的字节序标记"));
@@ -161,7 +163,6 @@ fn count_lines(
         ));
     }
     notes.extend(suffix_notes(&counted));
-    notes.extend(counted.odd_keys.nul_note());
     Ok(counted)
 }
 
@@ -185,15 +186,4 @@ fn suffix_note(count: u64, all: u64, what: &str, command: &str) -> String {
          it with `{command}`",
         "{all} 个键中有 {count} 个以{what}结尾，它算作键的一部分；可以用 `{command}` 去掉"
     )
-}
-
-/// Returns whether the sample has a header with at least two recognised column names.
-fn has_header(sample: &[u8]) -> bool {
-    detect_shape(sample).header.is_some_and(|h| h.columns.iter().flatten().count() > 1)
-}
-
-/// Returns whether the sample is a table with a header, not the output of `redis-cli --csv`, which
-/// has all keys in one line.
-fn is_quoted_table(sample: &[u8]) -> bool {
-    sample.trim_ascii_end().contains(&b'\n') && has_header(sample)
 }

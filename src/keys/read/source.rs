@@ -3,15 +3,14 @@
 use std::io::{self, Cursor, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8};
 
 use super::delimited::Delimiter;
-use crate::support::files::{Utf16, open_input, path_error, table::SAMPLE_BYTES};
+use crate::support::files::{
+    decode_stream, nul_error, open_input, path_error, table::SAMPLE_BYTES,
+};
 use engine::base::{Error, error, tr};
 use engine::redis_output::paste::{clean_verbatim, is_shell_noise};
-
-/// The byte-order mark in UTF-8.
-const UTF8_BOM: &[u8] = "\u{feff}".as_bytes();
 
 pub type Input = Box<dyn Read + Send>;
 
@@ -54,32 +53,27 @@ pub struct KeyList<'a> {
     pub extent: SampleExtent,
     /// Whether the list began with a UTF-8 byte-order mark.
     pub has_bom: bool,
+    /// Whether the file's name ends in `.csv` or `.tsv`.
+    pub is_named_like_table: bool,
     pub notes: Vec<String>,
 }
 
 impl<'a> KeyList<'a> {
     pub fn new(input: impl Read + Send + 'a) -> io::Result<KeyList<'a>> {
-        let (mut start, rest) = read_sample(input)?;
-        if let Some(encoding) = detect_utf_16(&start) {
-            return KeyList::of_utf_16(Cursor::new(start).chain(rest), encoding);
-        }
-        let extent = SampleExtent::of(&start);
-        let has_bom = start.starts_with(UTF8_BOM);
-        if has_bom {
-            start.drain(..UTF8_BOM.len());
-        }
-        Ok(KeyList { start, rest: Box::new(rest), extent, has_bom, notes: Vec::new() })
-    }
-
-    fn of_utf_16(
-        input: impl Read + Send + 'a,
-        encoding: &'static Encoding,
-    ) -> io::Result<KeyList<'a>> {
-        let is_strict = true;
-        let (start, rest) = read_sample(Utf16::new(input, encoding, is_strict))?;
-        let extent = SampleExtent::of(&start);
-        let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
-        Ok(KeyList { start, rest: Box::new(rest), extent, has_bom: false, notes })
+        let (bytes, rest) = read_sample(input)?;
+        let marked = Encoding::for_bom(&bytes).map(|(encoding, _)| encoding);
+        let (start, rest) = read_sample(decode_stream(Cursor::new(bytes).chain(rest)))?;
+        let converted = marked.filter(|&encoding| encoding != UTF_8);
+        Ok(KeyList {
+            extent: SampleExtent::of(&start),
+            start,
+            rest: Box::new(rest),
+            has_bom: marked == Some(UTF_8),
+            is_named_like_table: false,
+            notes: Vec::from_iter(
+                converted.map(|it| tr!("read as {}", "按 {} 编码读取", it.name())),
+            ),
+        })
     }
 
     /// Returns [`Delimiter::CrLf`] if every line in the sample ends with CRLF.
@@ -152,6 +146,27 @@ impl<'a> KeyList<'a> {
     pub fn into_reader(self) -> impl Read + Send + 'a {
         Cursor::new(self.start).chain(self.rest)
     }
+
+    /// Like [`KeyList::into_reader`], for formats in which a NUL byte is an error.
+    pub fn into_text(self) -> impl Read + Send + 'a {
+        WithoutNul(self.into_reader())
+    }
+}
+
+struct WithoutNul<R>(R);
+
+impl<R: Read> Read for WithoutNul<R> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let len = self.0.read(out)?;
+        if memchr::memchr(0, &out[..len]).is_none() {
+            return Ok(len);
+        }
+        let error = nul_error();
+        Err(io::Error::other(tr!(
+            "{error}; for binary keys, use --keys with --null or --raw",
+            "{error}；如果是二进制的键，请用 --keys 加上 --null 或 --raw"
+        )))
+    }
 }
 
 pub fn is_fence(line: &str) -> bool {
@@ -163,21 +178,4 @@ pub fn read_sample<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
     let mut start = Vec::new();
     input.by_ref().take(SAMPLE_BYTES as u64).read_to_end(&mut start)?;
     Ok((start, input))
-}
-
-/// Detects UTF-16 by its byte-order mark. A binary key may start with the same two bytes, so the
-/// rest of the sample must also be UTF-16 text with at least one ASCII character.
-fn detect_utf_16(start: &[u8]) -> Option<&'static Encoding> {
-    let (pairs, []) = start.as_chunks::<2>() else { return None };
-    let (encoding, units): (_, Vec<u16>) = match pairs.first()? {
-        [0xff, 0xfe] => (UTF_16LE, pairs.iter().copied().map(u16::from_le_bytes).collect()),
-        [0xfe, 0xff] => (UTF_16BE, pairs.iter().copied().map(u16::from_be_bytes).collect()),
-        _ => return None,
-    };
-    let ascii: Vec<u8> =
-        units.into_iter().filter_map(|unit| u8::try_from(unit).ok()).filter(u8::is_ascii).collect();
-    let is_binary = ascii.iter().any(|&byte| byte < b' ' && !b"\t\n\r".contains(&byte));
-    // A line end in a high byte belongs to UTF-8 text that was appended.
-    let is_mixed = encoding == UTF_16LE && start.len() < SAMPLE_BYTES && start.ends_with(b"\n");
-    (!ascii.is_empty() && !is_binary && !is_mixed).then_some(encoding)
 }

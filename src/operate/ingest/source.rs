@@ -4,10 +4,8 @@ use std::io::{self, BufRead, BufReader, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::{fs::File, sync::Arc};
 
-use encoding_rs::{UTF_16BE, UTF_16LE};
-
 use super::{Log, gunzip::Gunzip};
-use crate::support::files::{Utf16, lookalike::plain};
+use crate::support::files::{decode_stream, lookalike::plain, nul_error};
 use engine::base::{Error, error, text};
 use engine::redis_output::paste::log::Unwrapper;
 use engine::trace::read::line;
@@ -268,43 +266,31 @@ impl Source for LogFile {
     }
 }
 
-/// Reads the lines of a stream in UTF-8 or UTF-16.
+/// Reads the lines of a stream in UTF-8, or in UTF-16 with a byte order mark.
 fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), Error> {
-    let mut input = BufReader::with_capacity(BUFFER_SIZE, input);
-    let start = input.fill_buf().map_err(io_error)?;
-    let encoding = match start {
-        // If there is no byte order mark, infer the encoding from the first character, which is
-        // always ASCII.
-        [0xff, 0xfe, ..] | [1..0x80, 0, ..] => UTF_16LE,
-        [0xfe, 0xff, ..] | [0, 1..0x80, ..] => UTF_16BE,
-        _ => return split(input, hear),
-    };
-    split(BufReader::new(Utf16::new(input, encoding, false)), hear)
-}
-
-fn split(mut input: impl BufRead, hear: &mut Hearer<'_>) -> Result<(), Error> {
+    let mut input = BufReader::with_capacity(BUFFER_SIZE, decode_stream(input));
     let mut line = Vec::new();
     for number in 1.. {
         line.clear();
-        let read = input.by_ref().take(MAX_LOG_LINE as u64 + 1).read_until(b'\n', &mut line);
-        let read = read.map_err(io_error)?;
+        let mut limited = input.by_ref().take(MAX_LOG_LINE as u64 + 1);
+        limited.read_until(b'\n', &mut line).map_err(io_error)?;
         if line.last() == Some(&b'\n') {
             line.pop();
-        } else if read == 0 {
+        } else if line.is_empty() {
             break;
-        } else if read > MAX_LOG_LINE {
+        } else if line.len() > MAX_LOG_LINE {
             if number == 1 {
                 return Err(too_long());
             }
             input.skip_until(b'\n').map_err(io_error)?;
             continue;
         }
-        let text = match line.strip_prefix("\u{feff}".as_bytes()) {
-            Some(rest) if number == 1 => rest,
-            _ => &line[..],
-        };
+        let text = String::from_utf8_lossy(&line);
+        // A power cut leaves one run of NUL bytes in a log. UTF-16 has them between all letters.
+        if text.split('\0').filter(|part| !part.is_empty()).count() > 2 {
+            return Err(nul_error());
+        }
         // Lines may end with CR LF, or with CR alone.
-        let text = String::from_utf8_lossy(text);
         for line in text.trim_end_matches('\r').split('\r') {
             hear(number, line)?;
         }
@@ -360,8 +346,6 @@ mod tests {
         assert_eq!(wanted.len(), 3000);
         let units = || text.encode_utf16();
         let utf16 = [
-            units().flat_map(u16::to_le_bytes).collect::<Vec<u8>>(),
-            units().flat_map(u16::to_be_bytes).collect(),
             [0xfeff].into_iter().chain(units()).flat_map(u16::to_le_bytes).collect(),
             [0xfeff].into_iter().chain(units()).flat_map(u16::to_be_bytes).collect(),
             format!("\u{feff}{text}").into_bytes(),
@@ -369,13 +353,15 @@ mod tests {
         for bytes in utf16 {
             assert_eq!(lines(&bytes).expect("a log"), wanted, "{:?}", &bytes[..4]);
         }
+        let unmarked = Vec::from_iter(units().flat_map(u16::to_le_bytes));
+        assert!(lines(&unmarked).expect_err("no mark").to_string().contains("UTF-16"));
     }
 
     #[test]
     fn skips_or_refuses_endless_lines() {
         let long = "\0".repeat(3 * MAX_LOG_LINE);
-        let read = lines(format!("a\n{long}\nb").as_bytes()).expect("a log with a hole");
-        assert_eq!(read, [(1, "a".to_string()), (3, "b".to_string())]);
+        let read = lines(format!("a\n{long}\nb\0\0c").as_bytes()).expect("a log with holes");
+        assert_eq!(read, [(1, "a".to_string()), (3, "b\0\0c".to_string())]);
         let mut endless = io::repeat(b'x');
         let why = read_lines(&mut endless, &mut |_, _| Ok(())).expect_err("it never ends");
         assert!(why.to_string().contains("longer than 64 KiB"), "{why}");

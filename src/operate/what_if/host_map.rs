@@ -123,18 +123,17 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
         );
         return Err(in_table_line(error, shape.above));
     }
-    let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
+    let mut rows = shape.rows(text.as_bytes());
     let mut map = HostMap::default();
     let mut filled_columns = BTreeSet::new();
     while let Some(row) = rows.next().map_err(|e| e.to_string())? {
-        if is_comment(&String::from_utf8_lossy(row.get(0).unwrap_or(b""))) {
+        if is_comment(&row.text(0)) {
             continue;
         }
         let fields = row_fields(&row, shape.header.as_ref())
             .map_err(|error| in_table_line(error, row.line))?;
         map.lines.push(HostMapLine { number: row.line, fields });
-        for (column, cell) in row.cells().enumerate() {
-            let cell = String::from_utf8_lossy(cell);
+        for (column, cell) in row.texts().enumerate() {
             if !cell.trim().is_empty() && !is_comment(&cell) {
                 filled_columns.insert(column);
             }
@@ -142,8 +141,7 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
     }
     if let Some(header) = &shape.header {
         filled_columns.retain(|&column| !header.columns.contains(&Some(column)));
-        let names = shape.column_names(text.as_bytes(), &COLUMNS);
-        if let Some(ignored) = describe_ignored_columns(&filled_columns, &names) {
+        if let Some(ignored) = describe_ignored_columns(&filled_columns, &header.names) {
             map.note_ignored_columns(ignored, header);
         }
     }
@@ -158,9 +156,7 @@ fn in_table_line(error: Error, number: u64) -> Error {
 /// Returns the [`HostMapLine::fields`] of a row.
 fn row_fields(row: &Row<'_>, header: Option<&Header>) -> Result<Vec<String>, Error> {
     let is_delimited = row.quoted || header.is_some_and(|header| row.width() >= header.width);
-    let cell = |position: usize| {
-        parse_name(&String::from_utf8_lossy(row.get(position).unwrap_or(b"")), is_delimited)
-    };
+    let cell = |position: usize| parse_name(&row.text(position), is_delimited);
     let Some(header) = header else { return (0..row.len()).map(cell).collect() };
     let field = |column: Column| column.position(header).map_or(Ok(String::new()), cell);
     let node = field(Column::Node)?;
@@ -200,7 +196,7 @@ fn with_port(node: String, port: String) -> String {
     if port.is_empty() || NodeName::new(&node).is_some() {
         return node;
     }
-    let suffix = format!(":{}", whole_number(port.as_bytes()).map_or(port, |n| n.to_string()));
+    let suffix = format!(":{}", whole_number(&port).map_or(port, |n| n.to_string()));
     if node.ends_with(&suffix) { node } else { node + &suffix }
 }
 
@@ -240,13 +236,13 @@ fn is_comment(line: &str) -> bool {
 /// line. Typed lines may have a space after the node, a comment, or consecutive tabs, but no
 /// semicolons.
 fn is_row(row: &Row<'_>) -> bool {
-    let node = String::from_utf8_lossy(row.get(0).unwrap_or(b""));
-    let is_typed = |cell: &[u8]| {
-        let has_comment = String::from_utf8_lossy(cell).contains(|c| ascii(c) == '#');
+    let node = row.text(0);
+    let is_typed = |cell: &str| {
+        let has_comment = cell.contains(|c| ascii(c) == '#');
         has_comment || cell.is_empty() && row.separator == b'\t'
     };
-    let has_cells =
-        row.separator == b';' || !node.trim().contains(' ') && !row.cells().any(is_typed);
+    let has_cells = row.separator == b';'
+        || !node.trim().contains(' ') && !row.texts().any(|cell| is_typed(&cell));
     is_comment(&node) || row.width() > 1 && has_cells
 }
 

@@ -409,7 +409,7 @@ mod tests {
     fn reports_errors_with_their_lines() {
         for (text, says) in [
             ("10.0.0.1;db 1\n10.0.0.2;\"db 2\n", "map: 2: a quote is never closed"),
-            ("node;host\n10.0.0.1;a\n10.0.0.2;\"db 2\n", "map: line 3: the quote that opens here"),
+            ("node;host\n10.0.0.1;a\n10.0.0.2;\"db 2\n", "map: line 3: a quote is never closed"),
             ("node;host\n10.0.0.1;a\n10.0.0.2;\n", "map:3: `10.0.0.2` has no host"),
             ("node;host\n10.0.0.1;a\n;b\n", "map:3: `b` has no node"),
             ("Our hosts;\n10.0.0.1;a\n10.0.0.2;\n", "map:3: `10.0.0.2` has no host"),

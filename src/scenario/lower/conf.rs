@@ -11,10 +11,10 @@ use crate::scenario::schema;
 use crate::scenario::{Secrets, encoding_note, read_text};
 use crate::support::files;
 use crate::support::files::lookalike::strays;
-use engine::base::{Error, ErrorKind, tr};
+use engine::base::{Error, tr};
 use engine::params::{
-    ConfError, ConfFile, Config, MAX_CONF_BYTES, Whole, ascii_comments, did_you_mean,
-    follow_includes, parse_conf, parse_for_real_server, parse_sentinel_conf,
+    ConfError, ConfFile, Config, MAX_CONF_BYTES, Whole, did_you_mean, follow_includes, parse_conf,
+    parse_for_real_server, parse_sentinel_conf,
 };
 use engine::redis::access::Access;
 
@@ -179,16 +179,8 @@ impl Lower {
     }
 }
 
-/// Reads a configuration file. Comments need not be UTF-8, because Redis accepts any bytes there.
 fn read_conf_text(path: &Path, secrets: &Secrets) -> Result<files::Text, Error> {
-    let mut file = match read_text(path, MAX_CONF_BYTES as u64) {
-        Err(error) if error.kind() == ErrorKind::Input => {
-            let bytes = files::read_bytes(path, MAX_CONF_BYTES as u64);
-            let text = bytes.ok().and_then(ascii_comments).ok_or(error)?;
-            files::Text { text, encoding: None }
-        }
-        read => read?,
-    };
+    let mut file = read_text(path, MAX_CONF_BYTES as u64)?;
     file.text = secrets.in_conf(&file.text);
     Ok(file)
 }

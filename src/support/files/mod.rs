@@ -7,7 +7,6 @@ mod lock;
 mod number;
 mod read;
 pub mod table;
-mod utf16;
 mod write;
 
 use std::borrow::Cow;
@@ -23,8 +22,9 @@ pub use lock::lock_within;
 pub use read::Text;
 #[cfg(all(unix, feature = "lab", feature = "terminal"))]
 pub(crate) use read::read_limited;
-pub(crate) use read::{decode_lossy, decode_text, is_dash, load_text, read_bytes, read_stdin};
-pub use utf16::Utf16;
+pub(crate) use read::{
+    decode_stream, decode_text, is_dash, load_text, nul_error, read_bytes, read_stdin,
+};
 pub use write::Output;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use write::write_error;

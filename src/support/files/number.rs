@@ -1,6 +1,6 @@
 //! Reads the numbers in the cells of a table.
 
-use super::{decode_lossy, lookalike};
+use super::lookalike;
 use engine::base::{Error, error};
 
 /// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`,
@@ -8,16 +8,15 @@ use engine::base::{Error, error};
 ///
 /// # Errors
 /// If the cell is not a whole number, or is ambiguous, like `1.234`.
-pub fn whole_number(cell: &[u8]) -> Result<u64, Error> {
-    let typed = decode_lossy(cell);
-    parse_plain_number(lookalike::plain(&typed).trim())
-        .map_err(|why| Error::new(lookalike::with_fix(why.to_string(), &typed)))
-}
-
-fn parse_plain_number(text: &str) -> Result<u64, Error> {
-    if let Ok(number) = text.parse() {
+pub fn whole_number(cell: &str) -> Result<u64, Error> {
+    if let Ok(number) = cell.parse() {
         return Ok(number);
     }
+    parse_formatted_number(lookalike::plain(cell).trim())
+        .map_err(|why| Error::new(lookalike::with_fix(why.to_string(), cell)))
+}
+
+fn parse_formatted_number(text: &str) -> Result<u64, Error> {
     let fraction = text.rsplit_once(['.', ',']).filter(|(_, part)| matches!(*part, "0" | "00"));
     let whole = fraction.map_or(text, |(whole, _)| whole);
     let Some(mark) = whole.chars().find(|c| !c.is_ascii_digit()) else {
@@ -72,16 +71,16 @@ mod tests {
             "1.234,00",
             "1,234.0",
         ] {
-            assert_eq!(whole_number(text.as_bytes()), Ok(1234), "{text}");
+            assert_eq!(whole_number(text), Ok(1234), "{text}");
         }
-        assert_eq!(whole_number(b"1.234.567"), Ok(1_234_567));
+        assert_eq!(whole_number("1.234.567"), Ok(1_234_567));
         for text in ["", "many", "12,5", "1,23", "-1", "1 23", "1.234,567", "99999999999999999999"]
         {
-            assert!(whole_number(text.as_bytes()).is_err(), "{text}");
+            assert!(whole_number(text).is_err(), "{text}");
         }
-        assert!(whole_number(b"1,23457E+12").unwrap_err().to_string().contains("has rounded it"));
+        assert!(whole_number("1,23457E+12").unwrap_err().to_string().contains("has rounded it"));
         assert!(
-            whole_number(b"1,234")
+            whole_number("1,234")
                 .unwrap_err()
                 .to_string()
                 .contains("could be 1234, or 1 and a fraction")

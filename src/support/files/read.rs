@@ -1,18 +1,15 @@
 //! Reads text in the encodings that editors and spreadsheets use.
 
-use std::borrow::Cow;
 use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Encoding, UTF_8};
+use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use super::too_large;
 use engine::base::{Bilingual, Error, error};
-
-const DELETE: u8 = 0x7f;
-/// The number of code units from which UTF-16 is detected.
-const SAMPLED_UNITS: usize = 32;
 
 /// Decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,101 +64,69 @@ fn unreadable(e: io::Error) -> Error {
     error!("cannot be read: {}", "无法读取：{}", super::os_error(&e)).caused_by(e)
 }
 
-/// Decodes UTF-8, UTF-16 with or without a byte order mark, GB 18030 (which includes GBK and GB
-/// 2312), and Windows-1252.
+/// Decodes a whole file, in the encoding of its byte order mark or in the most likely one.
 ///
 /// # Errors
 /// If the bytes are not text. The message says why.
 pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<Text, Error> {
-    if let Some((encoding, mark)) = Encoding::for_bom(&bytes).filter(|(e, _)| e.name() != "UTF-8") {
-        return decode_strictly(encoding, &bytes[mark..]);
+    // The page has no files. This keeps the tables of the encodings out of its WebAssembly.
+    if cfg!(target_family = "wasm") {
+        return Err(unreadable(io::ErrorKind::Unsupported.into()));
     }
-    if let Some(encoding) = detect_utf16(&bytes) {
-        return decode_strictly(encoding, &bytes);
-    }
-    if let Some(at) = bytes.iter().position(|&b| is_binary(b.into()) || b == DELETE) {
-        return Err(error!(
-            "not a text file: byte {at} is 0x{:02x}",
-            "不是文本文件：第 {at} 个字节是 0x{:02x}", bytes[at]
-        ));
-    }
-    match String::from_utf8(bytes) {
-        Ok(text) => Ok(Text {
-            text: text.strip_prefix('\u{feff}').map(String::from).unwrap_or(text),
-            encoding: None,
-        }),
-        Err(e) => {
-            let at = e.utf8_error().valid_up_to();
-            decode_strictly(legacy_encoding(e.as_bytes()), e.as_bytes()).map_err(|_| {
-                error!(
-                    "the text from byte {at} on is neither UTF-8 nor GB 18030",
-                    "从第 {at} 个字节起，既不是 UTF-8 也不是 GB 18030 编码"
-                )
-            })
-        }
-    }
-}
-
-/// Decodes a few words, such as a cell of a table, in UTF-8 or a legacy encoding.
-pub(crate) fn decode_lossy(bytes: &[u8]) -> Cow<'_, str> {
-    match str::from_utf8(bytes) {
-        Ok(text) => Cow::Borrowed(text),
-        Err(_) => legacy_encoding(bytes).decode_without_bom_handling(bytes).0,
-    }
-}
-
-/// Chooses the encoding of text that is not UTF-8. Chinese text has non-ASCII bytes in pairs. In
-/// Western text, a no-break space or an umlaut stands alone, and GB 18030 would take it and the
-/// next letter for one Chinese character.
-fn legacy_encoding(bytes: &[u8]) -> &'static Encoding {
-    let has_pair = bytes.windows(2).any(|two| matches!(two, [0x80..=0xff, 0xa1..=0xff]));
-    let is_four_byte_form =
-        |four: &[u8]| matches!(four, [0x81..=0xff, b'0'..=b'9', 0x81..=0xff, b'0'..=b'9']);
-    if has_pair || bytes.windows(4).any(is_four_byte_form) { GB18030 } else { WINDOWS_1252 }
-}
-
-/// Detects UTF-16 without a byte order mark. Most of the sampled code units must contain a zero
-/// byte, consistently in the same position.
-fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
-    let (units, _) = bytes.as_chunks::<2>();
-    let sample = &units[..units.len().min(SAMPLED_UNITS)];
-    let zero_first = sample.iter().filter(|unit| matches!(unit, [0, _])).count();
-    let zero_last = sample.iter().filter(|unit| matches!(unit, [_, 0])).count();
-    if zero_last > sample.len() / 2 && zero_first == 0 {
-        Some(UTF_16LE)
-    } else if zero_first > sample.len() / 2 && zero_last == 0 {
-        Some(UTF_16BE)
-    } else {
-        None
-    }
-}
-
-fn decode_strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, Error> {
+    let (text, encoding, is_malformed) = guess_encoding(&bytes).decode(&bytes);
     let name = encoding.name();
-    let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
-    let text = text.ok_or_else(|| {
-        error!(
+    if text.contains('\0') {
+        return Err(nul_error());
+    }
+    if is_malformed {
+        return Err(error!(
             "not a text file: it starts like {name}, but the rest is not valid",
             "不是文本文件：开头像 {name} 编码，但后面的内容无效"
-        )
-    })?;
-    if let Some(c) = text.chars().find(|&c| is_binary(c)) {
-        return Err(error!(
-            "not a text file: read as {name}, it contains U+{:04X}",
-            "不是文本文件：按 {name} 解码后含有字符 U+{:04X}",
-            u32::from(c)
         ));
     }
-    Ok(Text { text: text.into_owned(), encoding: Some(name) })
+    if let Some(at) = text.bytes().position(is_binary) {
+        let line = text[..at].split('\n').count();
+        let byte = text.as_bytes()[at];
+        return Err(error!(
+            "not a text file: line {line} has the byte 0x{byte:02x}",
+            "不是文本文件：第 {line} 行含有字节 0x{byte:02x}"
+        ));
+    }
+    Ok(Text { text: text.into_owned(), encoding: (encoding != UTF_8).then_some(name) })
+}
+
+pub(super) fn guess_encoding(bytes: &[u8]) -> &'static Encoding {
+    // The detector would say the same, but far more slowly.
+    if str::from_utf8(bytes).is_ok() {
+        return UTF_8;
+    }
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(bytes, true);
+    detector.guess(None, Utf8Detection::Allow)
+}
+
+/// Removes a byte order mark, and converts the stream to UTF-8 if the mark is that of UTF-16. All
+/// other bytes stay as they are.
+pub(crate) fn decode_stream<R: Read>(input: R) -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input)
+}
+
+pub(crate) fn nul_error() -> Error {
+    error!(
+        "contains NUL bytes, so it is binary, or UTF-16 without a byte order mark: save it as UTF-8",
+        "含有 NUL 字节，可能是二进制文件，或没有字节序标记的 UTF-16：请另存为 UTF-8"
+    )
 }
 
 /// Returns whether this is a control character other than white space or the escape of a colour.
-fn is_binary(c: char) -> bool {
-    c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b')
+fn is_binary(byte: u8) -> bool {
+    byte.is_ascii_control() && !byte.is_ascii_whitespace() && byte != 0x1b
 }
 
 #[cfg(test)]
 mod tests {
+    use encoding_rs::GBK;
+
     use super::*;
     use engine::base::ErrorKind;
 
@@ -179,19 +144,17 @@ mod tests {
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         assert_eq!(read(&[b"\xff\xfe", &*little].concat()), (text.into(), Some("UTF-16LE")));
         assert_eq!(read(&[b"\xfe\xff", &*big].concat()), (text.into(), Some("UTF-16BE")));
-        assert_eq!((read(&little).0, read(&big).0), (text.into(), text.into()));
-        assert_eq!(read(&GB18030.encode(text).0), (text.into(), Some("gb18030")));
-        assert_eq!(read(b"a \xa0h1 M\xfcnchen").0, "a \u{a0}h1 M\u{fc}nchen");
-        assert_eq!(read(&GB18030.encode("a\u{a0}b").0).0, "a\u{a0}b");
+        assert_eq!(read(&GBK.encode(text).0), (text.into(), Some("GBK")));
+        assert_eq!(read(b"title = \"Gr\xf6\xdfe \xe4ndern\"").0, "title = \"Größe ändern\"");
+        assert_eq!(read(b""), (String::new(), None));
     }
 
     #[test]
-    fn names_the_position_of_bytes_that_are_not_text() {
+    fn says_why_bytes_are_not_text() {
         let says = |bytes: &[u8]| decode_text(bytes.to_vec()).unwrap_err().to_string();
-        assert_eq!(says(b"port 7000\n\x00\x01"), "not a text file: byte 10 is 0x00");
-        assert_eq!(says(b"ok \xff\xff\n"), "the text from byte 3 on is neither UTF-8 nor GB 18030");
-        assert!(says(b"\xff\xfea\x00\x00\xd8").contains("UTF-16LE"));
-        assert_eq!(read(b""), (String::new(), None));
+        assert_eq!(says(b"port 7000\n\x01"), "not a text file: line 2 has the byte 0x01");
+        assert!(says(b"\x01\x4ep\0o\0").contains("UTF-16 without a byte order mark"));
+        assert!(says(b"\xff\xfea\x00\x00\xd8").contains("starts like UTF-16LE"));
     }
 
     #[test]

@@ -24,7 +24,7 @@ const ENCODINGS: [Encoding; 5] = [
     Encoding { noted_as: None, encode: |text| text.replace('\n', "\r\n").into() },
     Encoding { noted_as: Some("UTF-16LE"), encode: |text| utf_16(text, u16::to_le_bytes) },
     Encoding { noted_as: Some("UTF-16BE"), encode: |text| utf_16(text, u16::to_be_bytes) },
-    Encoding { noted_as: Some("gb18030"), encode: |text| GB18030.encode(text).0.into_owned() },
+    Encoding { noted_as: Some("GBK"), encode: |text| GB18030.encode(text).0.into_owned() },
 ];
 
 const SCENARIO: &str = r#"title = "主节点 n1 宕机"
@@ -45,12 +45,12 @@ port 7000
 logfile "日志.log"
 "#;
 
-const REPLICA: &str = "# 从节点
+const REPLICA: &str = "# 从节点的配置文件
 port 7001
 replicaof 127.0.0.1 7000
 ";
 
-const SENTINEL: &str = "# 哨兵
+const SENTINEL: &str = "# 哨兵节点的配置文件
 port 26379
 sentinel monitor m 127.0.0.1 7000 1
 sentinel down-after-milliseconds m 1000
@@ -89,6 +89,31 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
             let is_noted = notes.iter().any(|note| note.contains(name) && note.contains(noted_as));
             assert!(is_noted, "{name}: {notes:?}");
         }
+    }
+}
+
+#[test]
+fn utf_16_without_its_mark_is_an_error_for_every_kind_of_input() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let unmarked = &utf_16(MASTER, u16::to_le_bytes)[2..];
+    fs::write(dir.path().join("saved.txt"), unmarked).expect("written");
+    fs::write(dir.path().join("nodes.txt"), NODES).expect("written");
+    let scenario = "title = 'a'\n[replication]\nconf-files = ['saved.txt']\n";
+    fs::write(dir.path().join("s.toml"), scenario).expect("written");
+    for words in [
+        "run saved.txt",
+        "run s.toml",
+        "what-if saved.txt",
+        "what-if nodes.txt --hosts saved.txt",
+        "new --from saved.txt",
+        "ingest saved.txt",
+        "slot --keys saved.txt",
+        "slot --keys saved.txt --csv",
+        "slot --groups saved.txt",
+    ] {
+        let run = output(program(words.split(' ')).current_dir(&dir));
+        assert_eq!(run.code, Some(2), "{words}: {}", run.text());
+        assert!(run.err.contains("UTF-16"), "{words}: {}", run.err);
     }
 }
 

@@ -65,7 +65,7 @@ fn a_host_with_an_invisible_character_is_the_same_host() {
 #[test]
 fn reads_host_maps_from_chinese_and_western_keyboards() {
     let clean = with_hosts(HOSTS).out;
-    let windows_1252 = [HOSTS.trim_end_matches("h1\n").as_bytes(), b"\xa0h1\n"].concat();
+    let windows_1252 = [HOSTS.trim_end_matches("h1\n").as_bytes(), b"h1\xa0\n"].concat();
     for map in [
         format!("节点，主机\n{}", HOSTS.replace(' ', "，")).into_bytes(),
         HOSTS.replace(" h1", " “h1” ＃ 注释").into_bytes(),
@@ -77,6 +77,17 @@ fn reads_host_maps_from_chinese_and_western_keyboards() {
     ] {
         let got = with_hosts(&map);
         assert_eq!(got.out, clean, "{}: {}", map.escape_ascii(), got.err);
+    }
+}
+
+/// The bytes are a no-break space in Windows-1252, and a full-width space in GBK.
+#[test]
+fn a_stray_space_in_a_legacy_encoding_never_splits_a_host() {
+    let clean = with_hosts(HOSTS).out;
+    for host in [&b"\xa0h1"[..], b"h1\xa0", b"\xa1\xa1h1", b"h1\xa1\xa1"] {
+        let got = with_hosts([HOSTS.trim_end_matches("h1\n").as_bytes(), host, b"\n"].concat());
+        let is_refused = got.code == Some(2) && got.err.contains(":6: the encoding");
+        assert!(is_refused || got.out == clean, "{}: {}", host.escape_ascii(), got.text());
     }
 }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use slotscope::internal::files::{Row, Rows};
 
 /// Maps a path such as `failovers[].metrics.won` to the types seen there.
 pub type Fields = BTreeMap<String, BTreeSet<&'static str>>;
@@ -33,11 +32,10 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
             }
         }
         Some((_, "csv")) => {
-            let mut table = Rows::new(text.as_bytes(), b',', false);
-            let columns = table.next().map_err(|e| format!("{name}: {e}"))?;
-            let name =
-                |c: &[u8]| (String::from_utf8_lossy(c).into_owned(), BTreeSet::from(["column"]));
-            found.extend(columns.into_iter().flat_map(Row::cells).map(name));
+            let mut table = csv::Reader::from_reader(text.as_bytes());
+            for column in table.headers().map_err(|e| format!("{name}: {e}"))? {
+                found.insert(column.into(), BTreeSet::from(["column"]));
+            }
         }
         _ => return Err(format!("{name}: is neither .json nor .jsonl nor .csv")),
     }

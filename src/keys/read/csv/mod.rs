@@ -1,25 +1,27 @@
 //! Counts the keys in CSV tables, as saved by spreadsheets and RDB tools.
 
+mod header;
 mod notes;
 
 use std::borrow::Cow;
-use std::io::{BufReader, Read};
+use std::io::Read;
 
 use super::quoted::unquote;
 use super::source::is_fence;
-use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
+use super::{InputError, KeyCounts, Reading};
 use crate::keys::escape::unescape;
 use crate::slot::{Load, key_slot};
-use crate::support::files::decode_lossy;
 use crate::support::files::lookalike::{Lookalike, is_wide_separator};
-use crate::support::files::table::{Header, Row, Shape, TableError, whole_number};
+use crate::support::files::table::{Header, Row, TableError, whole_number};
 use engine::base::tr;
+pub use header::is_table;
+use header::{detect_shape, key_column};
 use notes::{OddRows, header_notes};
 
 /// Known column names: key, count and bytes, followed by the columns that identify the output of
 /// RDB tools, and that of `slot --format csv`.
 const COLUMNS: [&[&str]; 10] = [
-    &["key", "name", "key name", "keyname", "键", "键名"],
+    &["key", "name", "key name", "keyname", "redis key", "cache key", "键", "键名"],
     &["count", "keys", "数量", "个数"],
     &["bytes", "size", "memory", "size in bytes", "memory usage", "字节", "字节数", "大小", "内存"],
     &["database", "db"],
@@ -110,17 +112,10 @@ impl KeyColumns {
     }
 }
 
-/// Detects the columns of a table. Without a header, they are key, count and bytes.
-pub fn detect_shape(start: &[u8]) -> Shape {
-    let number = |cell: &[u8]| cell.is_empty() || whole_number(cell).is_ok();
-    Shape::of(start, &COLUMNS, |row| {
-        (2..=3).contains(&row.width()) && row.cells().skip(1).all(number)
-    })
-}
-
 /// Returns whether a table comes from `slot --format csv`.
 pub fn is_table_of_slots(start: &[u8]) -> bool {
-    detect_shape(start).header.is_some_and(|header| KeyColumns::of(&header).slot.is_some())
+    let columns = detect_shape(start).header.map(|header| KeyColumns::of(&header));
+    columns.is_some_and(|columns| columns.key.is_some() && columns.slot.is_some())
 }
 
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
@@ -128,19 +123,20 @@ pub fn is_table_of_slots(start: &[u8]) -> bool {
 pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let (start, input) = super::source::read_sample(input)?;
     let shape = detect_shape(&start);
-    let mut rows =
-        shape.rows(BufReader::with_capacity(BUFFER_BYTES, start.as_slice().chain(input)))?;
+    let mut rows = shape.rows(start.as_slice().chain(input));
     let header = shape.header.as_ref();
-    let columns = header.map_or_else(KeyColumns::without_header, KeyColumns::of);
+    let mut columns = header.map_or_else(KeyColumns::without_header, KeyColumns::of);
     let mut counted = reading.empty_counts();
-    if header.is_none() && shape.separator != b',' {
+    if let Some(header) = header {
+        columns.key = Some(key_column(&shape, header, &start)?);
+        counted.notes.extend(header_notes(&header.names, &columns));
+    } else if shape.separator != b',' {
         let by = shape.separator.escape_ascii();
         counted.notes.push(tr!(
             "read as key, count and bytes, separated by '{by}'",
             "按键、数量和字节数三列读取，分隔符为 '{by}'"
         ));
     }
-    counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), &columns));
     let mut counter =
         RowCounter { columns, has_header: header.is_some(), counted, odd_rows: OddRows::default() };
     while let Some(row) = rows.next()? {
@@ -151,7 +147,6 @@ pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, In
     // The slots beside the keys have confirmed even their odd bytes.
     if columns.slot.is_none() {
         counted.notes.extend(counted.odd_keys.encoding_note());
-        counted.notes.extend(counted.odd_keys.nul_note());
     }
     Ok(counted)
 }
@@ -165,24 +160,28 @@ struct RowCounter {
 
 impl RowCounter {
     fn add(&mut self, row: &Row<'_>) -> Result<(), TableError> {
-        if is_one_bare_cell(row) && row.get(0).is_some_and(|cell| is_fence(&decode_lossy(cell))) {
+        if is_one_bare_cell(row) && is_fence(&row.text(0)) {
             return Ok(());
         }
         let is_rdb_tools = self.columns == RDB_TOOLS;
         let extra_cells =
             if is_rdb_tools { row.width().saturating_sub(self.columns.width) } else { 0 };
         self.check_width(row, extra_cells)?;
-        let Some(key) = self.columns.key.and_then(|at| row.span(at, at + extra_cells)) else {
+        let key_column = self.columns.key.unwrap_or_default();
+        let Some(mut key) = row.get(key_column).map(Cow::Borrowed) else {
             self.odd_rows.short += 1;
             return Ok(());
         };
+        for part in (1..=extra_cells).filter_map(|offset| row.get(key_column + offset)) {
+            key.to_mut().push(row.separator);
+            key.to_mut().extend_from_slice(part);
+        }
         let keys = parse_number_cell(row, self.columns.count)?;
         let bytes = parse_number_cell(row, self.columns.bytes.map(|at| at + extra_cells))?;
-        if is_total(key, keys, bytes, &self.counted) {
+        if is_total(&row.text(key_column), keys, bytes, &self.counted) {
             self.odd_rows.totals.push(row.line);
             return Ok(());
         }
-        let mut key = Cow::Borrowed(key);
         if let Some(column) = self.columns.slot {
             // Several tables may have been joined.
             if row.get(column) == Some(b"slot") {
@@ -246,7 +245,7 @@ fn is_one_bare_cell(row: &Row<'_>) -> bool {
 
 /// Returns whether the only cell of a row seems to have columns between bars or spaces.
 fn has_other_columns(row: &Row<'_>) -> bool {
-    let cell = decode_lossy(row.get(0).unwrap_or_default());
+    let cell = row.text(0);
     let is_number = |word: &str| word.starts_with(char::is_numeric);
     cell.contains(['|', '│', '｜']) || cell.split_whitespace().skip(1).any(is_number)
 }
@@ -254,8 +253,7 @@ fn has_other_columns(row: &Row<'_>) -> bool {
 /// Rejects a short row in which another separator precedes a number, as in `user:2，1，5600`.
 /// Without a header, only full-width separators are suspect.
 fn check_separators(row: &Row<'_>, has_header: bool) -> Result<(), TableError> {
-    for cell in row.cells() {
-        let cell = decode_lossy(cell);
+    for cell in row.texts() {
         for (at, c) in cell.char_indices() {
             let is_separator =
                 is_wide_separator(c) || (has_header && matches!(c, ',' | ';' | '\t'));
@@ -280,17 +278,17 @@ fn wrong_separator_error(row: &Row<'_>, c: char) -> TableError {
 
 /// Parses the number in a cell. Returns `None` if the cell is empty.
 fn parse_number_cell(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableError> {
-    let cell = column.and_then(|c| row.get(c)).filter(|cell| !cell.is_empty());
-    let number = cell.map(whole_number).transpose();
+    let cell = column.map(|at| row.text(at)).filter(|cell| !cell.is_empty());
+    let number = cell.map(|cell| whole_number(&cell)).transpose();
     number.map_err(|error| TableError::Line { line: row.line, what: error.to_string() })
 }
 
 /// Returns whether a row is named `total` or similar, and its numbers equal the sums of the rows
 /// above it.
-fn is_total(key: &[u8], keys: Option<u64>, bytes: Option<u64>, above: &KeyCounts) -> bool {
+fn is_total(key: &str, keys: Option<u64>, bytes: Option<u64>, above: &KeyCounts) -> bool {
     const NAMES: [&str; 6] = ["total", "totals", "sum", "grand total", "合计", "总计"];
-    let key = decode_lossy(key);
-    if !NAMES.iter().any(|name| key.trim().eq_ignore_ascii_case(name)) {
+    let key = key.trim();
+    if !NAMES.iter().any(|name| key.eq_ignore_ascii_case(name)) {
         return false;
     }
     let sum = above.tally.total();

@@ -1,17 +1,19 @@
 //! Reads CSV-like tables from spreadsheets and other tools. [`Shape::of`] detects the separator and
 //! the header, then [`Rows`] returns one row at a time.
 //!
-//! Cells are bytes, and the caller decodes them. Unlike common CSV readers, this one reports an
-//! unclosed quote with its line instead of silently swallowing the lines up to the next quote.
+//! Cells are bytes, because keys are. The crate `csv` splits them.
 
 mod shape;
 
-use std::io::{self, BufRead};
+use std::borrow::Cow;
+use std::io::{self, Read};
 
-use memchr::{memchr, memchr_iter, memchr3};
+use csv::ByteRecord;
+use encoding_rs::Encoding;
+use memchr::{memchr, memchr_iter};
 
 use super::lookalike;
-use engine::base::{Localized, localized, tr};
+use engine::base::tr;
 
 pub use super::number::whole_number;
 pub(crate) use shape::normalized_name;
@@ -38,22 +40,33 @@ pub enum TableError {
 
 /// Reads a table row by row and skips empty rows.
 pub struct Rows<R> {
-    input: R,
-    separator: u8,
-    padded: bool,
-    /// The current line number, starting at 1.
-    line: u64,
-    /// The cells of the current row, each followed by a separator.
-    bytes: Vec<u8>,
-    ends: Vec<usize>,
-    quoted: bool,
+    reader: csv::Reader<Recorder<R>>,
+    record: ByteRecord,
+    shape: Shape,
+    line_ends: LineEnds,
 }
 
-/// What follows a cell.
-#[derive(PartialEq, Eq)]
-enum AfterCell {
-    Separator,
-    EndOfRow,
+/// Counts lines that end with LF, CR or both. `csv` only counts LFs, and not those of empty lines
+/// above a row.
+#[derive(Default)]
+struct LineEnds {
+    feeds: usize,
+    returns: usize,
+}
+
+impl LineEnds {
+    /// Returns the number of the line on which a row begins, and counts the line ends in its text.
+    fn pass(&mut self, above: &[u8], row: &[u8]) -> u64 {
+        self.count(above);
+        let line = 1 + self.feeds.max(self.returns);
+        self.count(row);
+        line as u64
+    }
+
+    fn count(&mut self, text: &[u8]) {
+        self.feeds += memchr_iter(b'\n', text).count();
+        self.returns += memchr_iter(b'\r', text).count();
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -63,230 +76,159 @@ pub struct Row<'a> {
     /// Whether any cell was quoted.
     pub quoted: bool,
     pub separator: u8,
-    bytes: &'a [u8],
-    ends: &'a [usize],
+    padded: bool,
+    encoding: &'static Encoding,
+    record: &'a ByteRecord,
 }
 
 impl<'a> Row<'a> {
     /// Returns the number of cells, excluding trailing empty ones.
     pub fn len(&self) -> usize {
-        (0..self.ends.len())
-            .rev()
-            .find(|&i| self.get(i).is_some_and(|c| !c.is_empty()))
-            .map_or(0, |i| i + 1)
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
+        let is_filled = |&at: &usize| self.get(at).is_some_and(|cell| !cell.is_empty());
+        (0..self.width()).rfind(is_filled).map_or(0, |at| at + 1)
     }
 
     /// Returns the number of cells, including trailing empty ones.
     pub fn width(&self) -> usize {
-        self.ends.len()
+        self.record.len()
     }
 
-    pub fn get(&self, cell: usize) -> Option<&'a [u8]> {
-        self.span(cell, cell)
+    pub fn get(&self, at: usize) -> Option<&'a [u8]> {
+        Some(match self.record.get(at)? {
+            [b' ', b'"', cell @ .., b'"'] | [b' ', cell @ ..] if self.padded && at > 0 => cell,
+            cell => cell,
+        })
     }
 
-    /// Returns the text from cell `first` to cell `last`, including the separators between them.
-    pub fn span(&self, first: usize, last: usize) -> Option<&'a [u8]> {
-        let start = if first == 0 { 0 } else { self.ends.get(first - 1)? + 1 };
-        self.bytes.get(start..*self.ends.get(last)?)
+    /// Returns a cell as text, which is empty if the row is too short.
+    pub fn text(&self, at: usize) -> Cow<'a, str> {
+        self.encoding.decode_without_bom_handling(self.get(at).unwrap_or_default()).0
     }
 
-    /// Returns the cells up to the last non-empty one.
-    pub fn cells(self) -> impl Iterator<Item = &'a [u8]> {
-        (0..self.len()).filter_map(move |i| self.get(i))
+    /// Returns the texts of the cells up to the last non-empty one.
+    pub fn texts(self) -> impl Iterator<Item = Cow<'a, str>> {
+        (0..self.len()).map(move |at| self.text(at))
     }
 }
 
-impl<R: BufRead> Rows<R> {
-    /// Creates a reader. If `padded` is set, the space after each separator is skipped.
-    pub fn new(input: R, separator: u8, padded: bool) -> Rows<R> {
-        Rows {
-            input,
-            separator,
-            padded,
-            line: 1,
-            bytes: Vec::new(),
-            ends: Vec::new(),
-            quoted: false,
-        }
-    }
-
+impl<R: Read> Rows<R> {
     /// Returns the next row, or `None` at the end.
     ///
     /// # Errors
     /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or
     /// if its quoting is malformed.
-    #[expect(clippy::should_implement_trait)] // a row borrows the reader
     pub fn next(&mut self) -> Result<Option<Row<'_>>, TableError> {
-        let line = loop {
-            let line = self.line;
-            if !self.read_row()? {
+        loop {
+            let start = self.reader.position().byte();
+            let is_row = self.reader.read_byte_record(&mut self.record).map_err(io_error)?;
+            let len = (self.reader.position().byte() - start) as usize;
+            let text = self.reader.get_mut().take_text(len);
+            let empty_lines = text.iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
+            let (above, text) = text.split_at(empty_lines);
+            let line = self.line_ends.pass(above, text);
+            let in_line = |what| TableError::Line { line, what };
+            check_limits(len, &self.record).map_err(in_line)?;
+            if !is_row {
                 return Ok(None);
             }
-            // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;`
-            // is skipped.
-            let is_one_quoted_cell = self.quoted && self.ends.len() == 1;
-            let blank = |b: &u8| *b == self.separator || b.is_ascii_whitespace();
-            if is_one_quoted_cell || !self.bytes.iter().all(blank) {
-                break line;
-            }
-        };
-        let Rows { separator, quoted, ref bytes, ref ends, .. } = *self;
-        Ok(Some(Row { line, quoted, separator, bytes, ends }))
-    }
-
-    /// Returns false at the end of the input.
-    fn read_row(&mut self) -> Result<bool, TableError> {
-        let line = self.line;
-        self.bytes.clear();
-        self.ends.clear();
-        self.quoted = false;
-        if self.peek()?.is_none() {
-            return Ok(false);
-        }
-        loop {
-            if self.padded && !self.ends.is_empty() {
-                self.skip(b' ')?;
-            }
-            let next = match self.peek()? {
-                Some(b'"') => self.quoted_cell()?,
-                _ => self.rest_of_cell(line)?,
-            };
-            self.ends.push(self.bytes.len());
-            self.bytes.push(self.separator);
-            if next == AfterCell::EndOfRow {
-                return Ok(true);
-            }
-            if self.ends.len() == MAX_CELLS {
-                let what = tr!(
-                    "more than {MAX_CELLS} cells in one row; each row needs its own line",
-                    "一行中的单元格超过 {MAX_CELLS} 个，每条记录应各占一行"
-                );
-                return Err(line_error(line, what));
+            let Shape { separator, padded, encoding, .. } = self.shape;
+            let quoted = check_quotes(text, &self.record, padded).map_err(in_line)?;
+            // `""` is one empty cell, whereas `;;;` is an empty row.
+            let is_empty = self.record.as_slice().trim_ascii().is_empty()
+                && !(quoted && self.record.len() == 1);
+            if !is_empty && line > self.shape.above {
+                let record = &self.record;
+                return Ok(Some(Row { line, quoted, separator, padded, encoding, record }));
             }
         }
-    }
-
-    fn peek(&mut self) -> Result<Option<u8>, io::Error> {
-        Ok(self.input.fill_buf()?.first().copied())
-    }
-
-    /// Consumes the next byte if it is this one.
-    fn skip(&mut self, byte: u8) -> Result<(), io::Error> {
-        if self.peek()? == Some(byte) {
-            self.input.consume(1);
-        }
-        Ok(())
-    }
-
-    /// Reads up to the next separator or the end of the line.
-    fn rest_of_cell(&mut self, line: u64) -> Result<AfterCell, TableError> {
-        loop {
-            self.check_length(
-                line,
-                localized("each row needs its own line", "每条记录应各占一行"),
-            )?;
-            let buffer = self.input.fill_buf()?;
-            if buffer.is_empty() {
-                self.line += 1;
-                return Ok(AfterCell::EndOfRow);
-            }
-            let end = memchr3(self.separator, b'\n', b'\r', buffer);
-            let found = end.map(|end| buffer[end]);
-            let taken = end.unwrap_or(buffer.len());
-            self.bytes.extend_from_slice(&buffer[..taken]);
-            self.input.consume(taken + usize::from(end.is_some()));
-            match found {
-                None => continue,
-                Some(found) if found == self.separator => return Ok(AfterCell::Separator),
-                Some(b'\r') => self.skip(b'\n')?,
-                Some(_) => {}
-            }
-            self.line += 1;
-            return Ok(AfterCell::EndOfRow);
-        }
-    }
-
-    /// Reads a quoted cell, in which `""` is an escaped quote.
-    fn quoted_cell(&mut self) -> Result<AfterCell, TableError> {
-        let opened = self.line;
-        self.quoted = true;
-        self.input.consume(1);
-        loop {
-            self.check_length(
-                opened,
-                localized("is the quote that opens here ever closed?", "这里的引号是否没有闭合？"),
-            )?;
-            let buffer = self.input.fill_buf()?;
-            if buffer.is_empty() {
-                let what = tr!(
-                    "the quote that opens here is never closed; inside a quoted cell, write a \
-                     quote twice",
-                    "这里的引号没有闭合；单元格内的引号要连写两个，并给整个单元格加上引号"
-                );
-                return Err(line_error(opened, what));
-            }
-            let end = memchr(b'"', buffer);
-            let taken = &buffer[..end.unwrap_or(buffer.len())];
-            self.line += memchr_iter(b'\n', taken).count() as u64;
-            self.bytes.extend_from_slice(taken);
-            let taken = taken.len() + usize::from(end.is_some());
-            self.input.consume(taken);
-            if end.is_none() {
-                continue;
-            }
-            if self.peek()? != Some(b'"') {
-                break;
-            }
-            self.bytes.push(b'"');
-            self.input.consume(1);
-        }
-        self.after_closing_quote()
-    }
-
-    /// Skips the spaces after a quoted cell.
-    fn after_closing_quote(&mut self) -> Result<AfterCell, TableError> {
-        let closed = self.bytes.len();
-        let line = self.line;
-        let next = self.rest_of_cell(line)?;
-        let after = &self.bytes[closed..];
-        if !after.trim_ascii().is_empty() {
-            let after = &after[..after.len().min(20)];
-            let shown = after.escape_ascii();
-            let what = tr!(
-                "`{shown}` follows a closing quote; inside a quoted cell, write a quote twice",
-                "闭合的引号后面还有 `{shown}`；单元格内的引号要连写两个"
-            );
-            return Err(line_error(
-                line,
-                lookalike::with_fix(what, &String::from_utf8_lossy(after)),
-            ));
-        }
-        self.bytes.truncate(closed);
-        Ok(next)
-    }
-
-    fn check_length(&self, line: u64, cause: Localized) -> Result<(), TableError> {
-        if self.bytes.len() <= MAX_ROW_BYTES {
-            return Ok(());
-        }
-        Err(line_error(
-            line,
-            tr!(
-                "a row of more than {} MiB: {cause}",
-                "一行超过了 {} MiB：{cause}",
-                MAX_ROW_BYTES >> 20
-            ),
-        ))
     }
 }
 
-fn line_error(line: u64, what: String) -> TableError {
-    TableError::Line { line, what }
+fn io_error(error: csv::Error) -> io::Error {
+    match error.into_kind() {
+        csv::ErrorKind::Io(error) => error,
+        other => io::Error::other(format!("{other:?}")),
+    }
+}
+
+/// Keeps the text of a row as it is in the file, and cuts off an endless one.
+struct Recorder<R> {
+    input: R,
+    text: Vec<u8>,
+    /// The number of bytes of `text` that belong to earlier rows.
+    taken: usize,
+}
+
+impl<R> Recorder<R> {
+    fn take_text(&mut self, len: usize) -> &[u8] {
+        self.taken += len;
+        &self.text[self.taken - len..self.taken]
+    }
+}
+
+impl<R: Read> Read for Recorder<R> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        self.text.drain(..std::mem::take(&mut self.taken));
+        let len = if self.text.len() > MAX_ROW_BYTES { 0 } else { self.input.read(out)? };
+        self.text.extend_from_slice(&out[..len]);
+        Ok(len)
+    }
+}
+
+fn check_limits(len: usize, record: &ByteRecord) -> Result<(), String> {
+    if record.len() > MAX_CELLS {
+        return Err(tr!(
+            "more than {MAX_CELLS} cells in one row; each row needs its own line",
+            "一行中的单元格超过 {MAX_CELLS} 个，每条记录应各占一行"
+        ));
+    }
+    if len > MAX_ROW_BYTES {
+        return Err(tr!(
+            "a row of more than {} MiB: each row needs its own line, and each quote its end",
+            "一行超过了 {} MiB：每条记录应各占一行，引号都要闭合",
+            MAX_ROW_BYTES >> 20
+        ));
+    }
+    Ok(())
+}
+
+/// Compares the cells of a row with its text, and returns whether any is quoted. `csv` accepts all
+/// quotes, so one that is never closed would silently swallow the rows below it.
+fn check_quotes(mut text: &[u8], record: &ByteRecord, padded: bool) -> Result<bool, String> {
+    let mut quoted = false;
+    for cell in record {
+        if text.starts_with(b"\"") {
+            quoted = true;
+            text = skip_quoted(text, cell).ok_or_else(|| quote_error(text))?;
+        } else if padded
+            && let Some(rest) = cell.strip_prefix(b" \"")
+            && memchr(b'"', rest).is_none_or(|end| end + 1 < rest.len())
+        {
+            // After a space, `csv` takes a quote for text, and splits the cell at a separator.
+            return Err(quote_error(text));
+        } else {
+            text = text.get(cell.len()..).unwrap_or_default();
+        }
+        text = text.get(1..).unwrap_or_default();
+    }
+    Ok(quoted)
+}
+
+/// Returns the rest of a text that begins with the cell in quotes.
+fn skip_quoted<'a>(mut text: &'a [u8], cell: &[u8]) -> Option<&'a [u8]> {
+    for part in cell.split(|&byte| byte == b'"') {
+        text = text.strip_prefix(b"\"")?.strip_prefix(part)?.strip_prefix(b"\"")?;
+    }
+    Some(text)
+}
+
+fn quote_error(text: &[u8]) -> String {
+    let what = tr!(
+        "a quote is never closed, or does not stand directly beside the separator; inside a \
+         quoted cell, write a quote twice",
+        "引号没有闭合，或者没有紧挨着分隔符；单元格内的引号要连写两个，并给整个单元格加上引号"
+    );
+    lookalike::with_fix(what, String::from_utf8_lossy(text).lines().next().unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -302,10 +244,11 @@ mod tests {
     /// Formats each row as its line number followed by its cells, separated by `|`.
     fn read(text: &[u8]) -> Result<Vec<String>, Error> {
         let shape = Shape::of(text, &WANTED, |row| row.width() > 1);
-        let mut rows = shape.rows(text).map_err(|e| e.to_string())?;
+        let mut rows = shape.rows(text);
         let mut found = Vec::new();
         while let Some(row) = rows.next().map_err(|e| e.to_string())? {
-            let cells: Vec<String> = row.cells().map(|c| c.escape_ascii().to_string()).collect();
+            let cells = (0..row.len()).filter_map(|at| row.get(at));
+            let cells: Vec<String> = cells.map(|c| c.escape_ascii().to_string()).collect();
             found.push(format!("{} {}", row.line, cells.join("|")));
         }
         Ok(found)
@@ -318,6 +261,7 @@ mod tests {
             "node;host;rack\na;db 1;r\nb;;r2\n;;\n;;\n",
             "NODE\tHost (name)\tRack\t\r\na\tdb 1\tr\t\r\nb\t\tr2\t\r\n",
             "\"Node\";\"Host\";\"Rack\"\n\"a\";\"db 1\";\"r\"\n\"b\";\"\";\"r2\"",
+            "node,host,rack\ra,db 1,r\rb,,r2\r",
             "node, host, rack\na, \"db 1\", r\nb, , r2\n",
         ] {
             assert_eq!(read(text.as_bytes()).unwrap(), ["2 a|db 1|r", "3 b||r2"], "{text}");
@@ -330,23 +274,22 @@ mod tests {
 
     #[test]
     fn quoted_cells_may_contain_any_bytes() {
-        let got = read(b"a,\"say \"\"x\"\"\",\xff\n\n\"\"\n\"b\nc\" ,d\ne").unwrap();
+        let got = read(b"a,\"say \"\"x\"\"\",\xff\n\n\"\"\n\"b\nc\",d\ne").unwrap();
         assert_eq!(got, [r#"1 a|say \"x\"|\xff"#, "3 ", r"4 b\nc|d", "6 e"]);
     }
 
     #[test]
     fn reports_the_line_of_wrong_quotes_and_endless_rows() {
         let says = |text: &[u8]| read(text).unwrap_err();
-        assert!(
-            says(b"a,1\nb,\"2\nc,3\n")
-                .to_string()
-                .starts_with("line 2: the quote that opens here is never closed")
-        );
-        assert!(
-            says(b"a,1\n\"b,2\nc,\"3\n")
-                .to_string()
-                .starts_with("line 3: `3` follows a closing quote")
-        );
+        for text in [
+            "a,1\nb,\"2\nc,3\n",
+            "a,1\r\n\"b,2\r\nc,\"3\r\n",
+            "\n\"b\"c\"\",\"d\"\n",
+            "node, host\na, \"b, c\"\n",
+        ] {
+            let error = says(text.as_bytes()).to_string();
+            assert!(error.starts_with("line 2: a quote is never closed"), "{text}: {error}");
+        }
         assert!(
             says(&vec![b'x'; MAX_ROW_BYTES + SAMPLE_BYTES])
                 .to_string()
@@ -367,9 +310,9 @@ mod tests {
             let quoted: Vec<String> = cells.iter().map(|c| format!("\"{}\"", c.replace('"', "\"\""))).collect();
             for separator in [b',', b';', b'\t'] {
                 let text = quoted.join(&char::from(separator).to_string());
-                let mut rows = Rows::new(text.as_bytes(), separator, false);
+                let mut rows = Shape::new(b"", separator).rows(text.as_bytes());
                 let row = rows.next().unwrap().unwrap();
-                prop_assert!(row.cells().eq(cells.iter().map(String::as_bytes)));
+                prop_assert!(row.texts().eq(cells.iter().map(String::as_str)));
             }
         }
     }

@@ -1,12 +1,14 @@
 //! Detects the separator and the header of a table from its first rows.
 
 use std::cmp::Reverse;
-use std::io::BufRead;
+use std::io::Read;
 
-use memchr::memrchr;
+use csv::{ByteRecord, ReaderBuilder};
+use encoding_rs::Encoding;
+use memchr::memrchr2;
 
-use super::{Row, Rows, SAMPLE_BYTES, TableError};
-use crate::support::files::{decode_lossy, lookalike};
+use super::{LineEnds, Recorder, Row, Rows, SAMPLE_BYTES};
+use crate::support::files::{lookalike, read::guess_encoding};
 
 /// Number of rows to search for the header, since an export may have titles and notes above it.
 const MAX_HEADER_ROW: usize = 10;
@@ -18,6 +20,8 @@ pub struct Shape {
     pub separator: u8,
     /// Whether a space follows each separator.
     pub padded: bool,
+    /// The encoding of the names and numbers.
+    pub(super) encoding: &'static Encoding,
     /// The number of the last line before the data. Zero if the data begins on the first line.
     pub above: u64,
     /// Whether all sampled rows passed the caller's check, for tables without a header.
@@ -30,11 +34,19 @@ pub struct Shape {
 pub struct Header {
     /// The index of each wanted column in a row. `None` if the header does not name the column.
     pub columns: Vec<Option<usize>>,
+    /// The names of the columns as they are typed, up to the last one that has a name.
+    pub names: Vec<String>,
     /// Number of cells in the header.
     pub width: usize,
 }
 
 impl Shape {
+    /// Returns the layout of a table that has this separator and no header.
+    pub(super) fn new(start: &[u8], separator: u8) -> Shape {
+        let encoding = guess_encoding(whole_lines(start));
+        Shape { separator, padded: false, encoding, above: 0, fits: false, header: None }
+    }
+
     /// Detects the layout from the first [`SAMPLE_BYTES`] of a table.
     ///
     /// A row counts as the header if, with any separator, it contains a name from `wanted[0]` and
@@ -44,18 +56,18 @@ impl Shape {
     /// Without a header, uses the first separator for which all sampled rows pass `fits`, falling
     /// back to a comma. If the first line is `sep=;` or similar, only that separator is tried.
     pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
-        let start = &start[..start.len().min(SAMPLE_BYTES)];
         let declared = declared_separator(start);
         let separators: Vec<u8> = declared.map_or(SEPARATORS.to_vec(), |s| vec![s]);
-        let with_header =
-            separators.iter().filter_map(|&separator| find_header(start, separator, wanted));
+        let plain = Shape::new(start, separators[0]);
+        let start = whole_lines(start);
+        let with_header = separators.iter().filter_map(|&separator| {
+            find_header(start, &Shape { separator, ..plain.clone() }, wanted)
+        });
         // Of the headers with the most wanted names, the first one wins.
         if let Some(found) = with_header.min_by_key(|shape| Reverse(shape.named_columns())) {
             return found;
         }
-        let above = u64::from(declared.is_some());
-        let fallback =
-            Shape { separator: separators[0], padded: false, above, fits: false, header: None };
+        let fallback = Shape { above: u64::from(declared.is_some()), ..plain };
         for separator in separators {
             let shape = Shape { separator, fits: true, ..fallback.clone() };
             if shape.all_fit(start, &fits) {
@@ -65,41 +77,71 @@ impl Shape {
         fallback
     }
 
-    /// Returns a reader for the rows below the header.
-    ///
-    /// # Errors
-    /// Same as [`Rows::next`].
-    pub fn rows<R: BufRead>(&self, input: R) -> Result<Rows<R>, TableError> {
-        let mut rows = Rows::new(input, self.separator, self.padded);
-        while rows.line <= self.above && rows.read_row()? {}
-        Ok(rows)
-    }
-
-    /// Returns the names of all columns as they are typed. Empty if there is no header.
-    pub(crate) fn column_names(&self, start: &[u8], wanted: &[&[&str]]) -> Vec<String> {
-        let mut rows = Rows::new(start, self.separator, false);
-        let mut names = Vec::new();
-        while self.header.is_some()
-            && rows.line <= self.above
-            && let Ok(Some(row)) = rows.next()
-        {
-            names = row.cells().flat_map(|cell| names_in(cell, wanted)).collect();
+    /// Returns the layout whose header the caller `accepts`, whatever its names are. Only titles
+    /// may stand above it: a single word, or a row with a phrase.
+    pub fn with_any_header(
+        &self,
+        start: &[u8],
+        wanted: &[&[&str]],
+        accepts: impl Fn(&Header, Rows<&[u8]>) -> bool,
+    ) -> Option<Shape> {
+        let start = whole_lines(start);
+        for separator in SEPARATORS {
+            let mut rows = Shape { separator, padded: false, above: 0, ..self.clone() }.rows(start);
+            for _ in 0..MAX_HEADER_ROW {
+                let Ok(Some(row)) = rows.next() else { break };
+                let shape = Shape::below(&row, wanted);
+                if accepts(shape.header.as_ref()?, shape.rows(start)) {
+                    return Some(shape);
+                }
+                let is_word = row.len() == 1 && !row.text(0).contains(':');
+                if !is_word && !row.texts().any(|cell| cell.trim().contains(' ')) {
+                    break;
+                }
+            }
         }
-        names
+        None
     }
 
-    fn named_columns(&self) -> usize {
+    /// Returns the layout of a table that has this row as its header.
+    fn below(row: &Row<'_>, wanted: &[&[&str]]) -> Shape {
+        let names: Vec<String> = row.texts().flat_map(|cell| names_in(&cell, wanted)).collect();
+        let plain: Vec<String> = names.iter().map(|name| normalized_name(name)).collect();
+        let columns = wanted.iter().map(|synonyms| position_of(synonyms, &plain)).collect();
+        let width = names.len() + row.width() - row.len();
+        Shape {
+            separator: row.separator,
+            padded: row.len() > 1 && row.texts().skip(1).all(|cell| cell.starts_with(' ')),
+            encoding: row.encoding,
+            above: row.line,
+            fits: false,
+            header: Some(Header { columns, names, width }),
+        }
+    }
+
+    /// Returns a reader for the rows below the header.
+    pub fn rows<R: Read>(&self, input: R) -> Rows<R> {
+        let reader = ReaderBuilder::new()
+            .delimiter(self.separator)
+            .has_headers(false)
+            .flexible(true)
+            .buffer_capacity(SAMPLE_BYTES)
+            .from_reader(Recorder { input, text: Vec::new(), taken: 0 });
+        Rows {
+            reader,
+            record: ByteRecord::new(),
+            shape: self.clone(),
+            line_ends: LineEnds::default(),
+        }
+    }
+
+    /// Returns the number of wanted columns that the header names.
+    pub fn named_columns(&self) -> usize {
         self.header.as_ref().map_or(0, |header| header.columns.iter().flatten().count())
     }
 
     fn all_fit(&self, start: &[u8], fits: impl Fn(&Row<'_>) -> bool) -> bool {
-        // The last line of a full sample may be incomplete.
-        let whole = if start.len() < SAMPLE_BYTES {
-            start.len()
-        } else {
-            memrchr(b'\n', start).unwrap_or(0)
-        };
-        let Ok(mut rows) = self.rows(&start[..whole]) else { return false };
+        let mut rows = self.rows(start);
         let mut any = false;
         loop {
             match rows.next() {
@@ -111,6 +153,12 @@ impl Shape {
     }
 }
 
+/// Returns the first [`SAMPLE_BYTES`] of a table, without a last line that may be incomplete.
+fn whole_lines(start: &[u8]) -> &[u8] {
+    let Some(sample) = start.get(..SAMPLE_BYTES) else { return start };
+    &sample[..memrchr2(b'\n', b'\r', sample).unwrap_or(0)]
+}
+
 /// Parses a first line such as `sep=;`, the spreadsheet convention for declaring the separator.
 fn declared_separator(start: &[u8]) -> Option<u8> {
     let line = start.split(|b| matches!(b, b'\r' | b'\n')).next()?;
@@ -119,8 +167,9 @@ fn declared_separator(start: &[u8]) -> Option<u8> {
     prefix.eq_ignore_ascii_case(b"sep=").then_some(*separator)
 }
 
-fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
-    let mut rows = Rows::new(start, separator, false);
+fn find_header(start: &[u8], plain: &Shape, wanted: &[&[&str]]) -> Option<Shape> {
+    let separator = plain.separator;
+    let mut rows = plain.rows(start);
     // A row with only one of the wanted names counts as the header only if it is the first row, or
     // if all rows above it are titles. Such a row looks the same with every separator, so accept it
     // only with the first separator, or with the one that a `sep=` line declares.
@@ -128,19 +177,12 @@ fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape>
         separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
     for _ in 0..MAX_HEADER_ROW {
         let row = rows.next().ok()??;
-        let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
-        let names: Vec<String> = typed.map(|name| normalized_name(&name)).collect();
-        let columns: Vec<Option<usize>> =
-            wanted.iter().map(|synonyms| position_of(synonyms, &names)).collect();
-        let has_main_column = columns.first()?.is_some();
-        let has_several = columns.iter().flatten().count() > 1;
-        if has_main_column && (has_several || one_name_suffices) {
-            let padded = row.len() > 1 && row.cells().skip(1).all(|cell| cell.starts_with(b" "));
-            let trailing_empty_cells = row.width() - row.len();
-            let header = Some(Header { columns, width: names.len() + trailing_empty_cells });
-            return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
+        let shape = Shape::below(&row, wanted);
+        let has_main_column = shape.header.as_ref()?.columns.first()?.is_some();
+        if has_main_column && (shape.named_columns() > 1 || one_name_suffices) {
+            return Some(shape);
         }
-        one_name_suffices &= is_title(&row, &names);
+        one_name_suffices &= is_title(&row);
     }
     None
 }
@@ -150,15 +192,14 @@ fn position_of(synonyms: &[&str], names: &[String]) -> Option<usize> {
 }
 
 /// Returns whether a row declares the separator, or is a single cell of several words.
-fn is_title(row: &Row<'_>, names: &[String]) -> bool {
-    let Some(first) = names.first() else { return false };
+fn is_title(row: &Row<'_>) -> bool {
+    let first = normalized_name(&row.text(0));
     first.starts_with("sep=") || (row.len() == 1 && first.contains(' '))
 }
 
 /// Returns the name in a cell of a header, or several if a full-width separator joins a wanted name
 /// to others.
-fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
-    let text = decode_lossy(cell);
+fn names_in(text: &str, wanted: &[&[&str]]) -> Vec<String> {
     let parts: Vec<String> =
         text.split(lookalike::is_wide_separator).map(|part| part.trim().into()).collect();
     let is_wanted =

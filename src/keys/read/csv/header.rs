@@ -1,0 +1,111 @@
+//! Tells a table with a header from a list whose keys contain commas, and finds its keys.
+
+use super::COLUMNS;
+use crate::keys::read::source::KeyList;
+use crate::support::files::table::{
+    Header, Rows, Shape, TableError, normalized_name, whole_number,
+};
+use engine::base::{listed, tr};
+
+/// The number of rows that decide whether the row above them is a header.
+const SAMPLED_ROWS: usize = 100;
+
+/// Detects the columns of a table. Without a header, they are key, count and bytes.
+pub fn detect_shape(start: &[u8]) -> Shape {
+    let known = known_shape(start);
+    if known.named_columns() > 1 {
+        return known;
+    }
+    known.with_any_header(start, &COLUMNS, is_header).unwrap_or(known)
+}
+
+/// Returns whether a list is a table with a header.
+pub fn is_table(list: &KeyList<'_>) -> bool {
+    let known = known_shape(&list.start);
+    if known.named_columns() > 1 {
+        let rows = sample(known.rows(&list.start[..]));
+        let with_cells = rows.iter().filter(|row| row.len() > 1).count();
+        // One line alone may be a reply of `redis-cli --csv`.
+        return with_cells * 2 >= rows.len() && (with_cells > 0 || !list.start.starts_with(b"\""));
+    }
+    // With one column, only the file's name shows that `key` is no key.
+    (list.is_named_like_table && known.header.is_some())
+        || known.with_any_header(&list.start, &COLUMNS, is_header).is_some()
+}
+
+fn known_shape(start: &[u8]) -> Shape {
+    Shape::of(start, &COLUMNS, |row| {
+        (2..=3).contains(&row.width())
+            && row.texts().skip(1).all(|cell| cell.is_empty() || whole_number(&cell).is_ok())
+    })
+}
+
+/// Returns whether a row of unknown names is a header. Nearly all rows below must have its width.
+/// It also needs an index, a name for keys, or a name above a column of numbers or keys.
+fn is_header(header: &Header, rows: Rows<&[u8]>) -> bool {
+    let names = &header.names;
+    let has_index = names.first().is_some_and(|name| is_index(name));
+    if names.len() < 2 || !(has_index || names.iter().all(|name| is_name(name))) {
+        return false;
+    }
+    let mut rows = sample(rows);
+    let all = rows.len();
+    rows.retain(|row| (names.len()..=header.width).contains(&row.len()));
+    let repeats_name = |row: &Vec<String>| row.iter().zip(names).any(|(cell, name)| cell == name);
+    if rows.len() * 4 < all * 3 || rows.iter().all(repeats_name) {
+        return false;
+    }
+    let has_no_names = |at: usize| rows.iter().all(|row| !is_name(&row[at]));
+    has_index
+        || header.columns[0].is_some()
+        || (rows.len() > 1 && (0..names.len()).any(has_no_names))
+}
+
+fn sample(mut rows: Rows<&[u8]>) -> Vec<Vec<String>> {
+    let mut sample = Vec::new();
+    while sample.len() < SAMPLED_ROWS
+        && let Ok(Some(row)) = rows.next()
+    {
+        sample.push((0..row.width()).map(|at| row.text(at).trim().into()).collect());
+    }
+    sample
+}
+
+/// Returns whether a cell could name a column, unlike a number or a key such as `user:1`.
+fn is_name(cell: &str) -> bool {
+    cell.starts_with(char::is_alphabetic) && !cell.contains([':', '{', '='])
+}
+
+/// pandas writes its index without a name, and calls it `Unnamed: 0` after reading it again.
+fn is_index(name: &str) -> bool {
+    name.is_empty() || name.starts_with("Unnamed: ")
+}
+
+/// Returns the position of the keys: the column `key`, one with a similar name, or the only one
+/// beside an index that counts the rows.
+pub fn key_column(shape: &Shape, header: &Header, start: &[u8]) -> Result<usize, TableError> {
+    let names = &header.names;
+    let exact = names.iter().position(|name| normalized_name(name) == "key");
+    if let Some(column) = exact.or(header.columns[0]) {
+        return Ok(column);
+    }
+    let is_numbered = sample(shape.rows(start)).iter().all(|row| whole_number(&row[0]).is_ok());
+    if names.len() == 2 && is_index(&names[0]) && is_numbered && shape.named_columns() == 0 {
+        return Ok(1);
+    }
+    let mut shown = Vec::new();
+    for name in names {
+        shown.push(if name.is_empty() {
+            tr!("one without a name", "一个无名列")
+        } else {
+            format!("`{name}`")
+        });
+    }
+    let what = tr!(
+        "the columns of this table are {}: rename the one with the keys to `key`; --raw treats \
+         each line as a key",
+        "这个表格的列是 {}：请把键所在的列改名为 `key`；--raw 会把每一行当作一个键",
+        listed(&shown)
+    );
+    Err(TableError::Line { line: shape.above, what })
+}
