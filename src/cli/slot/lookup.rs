@@ -1,7 +1,6 @@
 //! The slots of keys that are given as arguments.
 
 use std::collections::BTreeSet;
-use std::io::Write as _;
 
 use serde::Serialize;
 
@@ -11,8 +10,9 @@ use crate::keys::bench::Workload;
 use crate::keys::{
     braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
 };
-use crate::lab::report::rows::csv_field;
+use crate::lab::report::rows::without_formula;
 use crate::slot::{TagRule, hash_tag, key_slot};
+use crate::support::files::table::write_row;
 use crate::support::report::{Column, Report, Table, Tone};
 use engine::base::{Error, Localized, localized, tr};
 
@@ -125,15 +125,16 @@ pub fn print_csv(
     layout: &SlotOwners,
 ) -> Result<(), Error> {
     output::print(|out| {
-        writeln!(out, "key,slot,owner")?;
+        let mut table = csv::Writer::from_writer(out);
+        write_row(&mut table, ["key", "slot", "owner"])?;
         for batch in batches {
             for key in batch.keys().iter() {
                 let slot = key_slot(key);
                 let owner = layout.owner(slot).map_or("", |master| &master.name);
-                writeln!(out, "{},{slot},{}", csv_field(&escape(key)), csv_field(owner))?;
+                write_row(&mut table, [escape(key), slot.to_string(), without_formula(owner)])?;
             }
         }
-        Ok(())
+        table.flush()
     })
 }
 

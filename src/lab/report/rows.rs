@@ -16,6 +16,7 @@ use crate::lab::metric::{self, Metric};
 use crate::lab::remaining::Progress;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
+use crate::support::files::table::write_row;
 use crate::support::parallel::par_filter_map;
 use crate::support::report::{Report, Tone};
 use engine::base::tr;
@@ -214,34 +215,26 @@ pub(super) fn write_csv_with(
     let names: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     let mut metrics: Vec<&String> = names.into_iter().collect();
     metrics.sort_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
-    write!(out, "trial,seed,variant,ok,digest")?;
-    for title in metrics.iter().copied().chain(more_titles) {
-        write!(out, ",{}", csv_field(title))?;
-    }
-    writeln!(out)?;
+    let mut table = csv::Writer::from_writer(out);
+    let mut titles = Vec::from(["trial", "seed", "variant", "ok", "digest"].map(String::from));
+    titles.extend(metrics.iter().copied().chain(more_titles).map(|title| without_formula(title)));
+    write_row(&mut table, titles)?;
     let metrics = Vec::from_iter(metrics.into_iter().map(|name| Metric::parse(name)));
     for trial in trials {
-        write!(
-            out,
-            "{},{},{},{},{}",
-            trial.trial,
-            trial.seed,
-            csv_field(&trial.variant),
-            trial.ok,
-            csv_field(&trial.digest)
-        )?;
+        let mut cells = vec![
+            trial.trial.to_string(),
+            trial.seed.to_string(),
+            without_formula(&trial.variant),
+            trial.ok.to_string(),
+            without_formula(&trial.digest),
+        ];
         for metric in &metrics {
-            match metric.cell(&trial.metrics) {
-                Some(value) => write!(out, ",{value}")?,
-                None => write!(out, ",")?,
-            }
+            cells.push(metric.cell(&trial.metrics).map(|it| it.to_string()).unwrap_or_default());
         }
-        for cell in more_cells(trial) {
-            write!(out, ",{}", csv_field(&cell))?;
-        }
-        writeln!(out)?;
+        cells.extend(more_cells(trial).iter().map(|cell| without_formula(cell)));
+        write_row(&mut table, cells)?;
     }
-    Ok(())
+    table.flush()
 }
 
 pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &SummaryTable) {
@@ -268,17 +261,9 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
     }
 }
 
-/// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed
-/// with an apostrophe.
-pub(crate) fn csv_field(text: &str) -> String {
-    if text.starts_with(['=', '+', '-', '@']) {
-        return csv_field(&format!("'{text}"));
-    }
-    if text.contains([',', '"', '\n', '\r']) {
-        format!("\"{}\"", text.replace('"', "\"\""))
-    } else {
-        text.to_owned()
-    }
+/// Puts an apostrophe before a text that a spreadsheet would evaluate as a formula.
+pub(crate) fn without_formula(text: &str) -> String {
+    if text.starts_with(['=', '+', '-', '@']) { format!("'{text}") } else { text.into() }
 }
 
 #[cfg(test)]
@@ -303,8 +288,8 @@ mod tests {
 
     #[test]
     fn spreadsheets_calculate_nothing() {
-        let fields = ["=1+1", "+1", "-1", "@a,b", "a=1"].map(csv_field);
-        assert_eq!(fields, ["'=1+1", "'+1", "'-1", "\"'@a,b\"", "a=1"]);
+        let fields = ["=1+1", "+1", "-1", "@a,b", "a=1"].map(without_formula);
+        assert_eq!(fields, ["'=1+1", "'+1", "'-1", "'@a,b", "a=1"]);
     }
 
     #[test]

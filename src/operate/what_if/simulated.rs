@@ -112,20 +112,18 @@ fn sentinel_replies(w: &mut World, asked: HostId, group: &str) -> String {
 
 /// Returns where each running node is, as CSV.
 fn places(w: &World, asked: HostId) -> String {
-    let mut table = String::from("node,host,rack,zone\n");
+    let mut table = csv::Writer::from_writer(Vec::new());
+    table.write_record(["node", "host", "rack", "zone"]).expect("memory takes any row");
     for host in w.node_hosts().filter(|&host| w.hosts[host].is_up()) {
         let node = &w.plan.nodes[host.index()];
         let is_asked = host == asked && node.sentinel.is_some();
         let address = if is_asked { ASKED.into() } else { node.addr().to_string() };
-        let cells = [
-            csv_cell(&address),
-            csv_cell(&machine_of(w, node)),
-            node.place.rack.as_deref().map(csv_cell).unwrap_or_default(),
-            node.place.zone.as_deref().map(csv_cell).unwrap_or_default(),
-        ];
-        table += &(cells.join(",") + "\n");
+        let rack = node.place.rack.clone().unwrap_or_default();
+        let zone = node.place.zone.clone().unwrap_or_default();
+        let cells = [address, machine_of(w, node), rack, zone];
+        table.write_record(cells).expect("memory takes any row");
     }
-    table
+    String::from_utf8_lossy(&table.into_inner().unwrap_or_default()).into_owned()
 }
 
 /// A node without a `host` shares its machine with those that have its address, except on loopback.
@@ -136,8 +134,4 @@ fn machine_of(w: &World, node: &NodeSpec) -> String {
         None if shares_address && !node.ip.is_loopback() => node.ip.to_string(),
         None => node.name.clone(),
     }
-}
-
-fn csv_cell(text: &str) -> String {
-    format!("\"{}\"", text.replace('"', "\"\""))
 }

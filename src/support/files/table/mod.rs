@@ -1,12 +1,12 @@
 //! Reads CSV-like tables from spreadsheets and other tools. [`Shape::of`] detects the separator and
 //! the header, then [`Rows`] returns one row at a time.
 //!
-//! Cells are bytes, because keys are. The crate `csv` splits them.
+//! Cells are bytes, because keys are. The crate `csv` splits them, and writes tables.
 
 mod shape;
 
 use std::borrow::Cow;
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 
 use csv::ByteRecord;
 use encoding_rs::Encoding;
@@ -142,6 +142,14 @@ impl<R: Read> Rows<R> {
             }
         }
     }
+}
+
+/// Writes a row. Unlike `csv`'s own conversion, the error keeps its kind, such as a broken pipe.
+pub fn write_row(
+    table: &mut csv::Writer<impl Write>,
+    cells: impl IntoIterator<Item: AsRef<[u8]>>,
+) -> io::Result<()> {
+    table.write_record(cells).map_err(io_error)
 }
 
 fn io_error(error: csv::Error) -> io::Error {
