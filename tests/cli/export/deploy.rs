@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real servers run on real time
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use engine::resp::quote;
@@ -10,6 +10,7 @@ use slotscope::internal::fidelity::Ports;
 
 use crate::support::program::{output, program};
 use crate::support::require_redis;
+use crate::verify::virtual_time::{Server, servers};
 
 /// Contains every character that a shell, redis.conf or sentinel.conf could misinterpret.
 const PASSWORD: &str = r#"it's "a" $HOME `b` \n #1"#;
@@ -64,6 +65,18 @@ impl Deployment {
             + &String::from_utf8_lossy(&out.stderr);
         assert!(out.status.success(), "{words:?}: {text}");
         text
+    }
+
+    /// Exports a scenario for the version of `server`, and starts it with that program.
+    fn start_on(server: &Server, scenario: &str, sentinel_conf: &str, count: u16) -> Deployment {
+        let scenario = scenario.replace("VERSION", &server.name());
+        let (deployment, _) = Deployment::export(&scenario, sentinel_conf, count);
+        let folder = Path::new(&server.path).parent().expect("a folder");
+        let path = format!("{}:{}", folder.display(), std::env::var("PATH").expect("a PATH"));
+        let mut script = Command::new(deployment.home().join("deploy.sh"));
+        let started = output(script.arg("start").env("PATH", path));
+        assert_eq!(started.code, Some(0), "{}", started.text());
+        deployment
     }
 
     /// Returns a node's reply, asked with or without the password.
@@ -160,10 +173,10 @@ fn sentinels_with_a_password_monitor_their_master() {
 #[test]
 #[ignore = "needs Redis: .ci/run servers"]
 fn replicas_log_in_as_their_user_and_a_disabled_command_is_disabled() {
-    require_redis();
     let scenario = r#"
         title = "Users"
         [cluster]
+        version = "VERSION"
         base-port = PORT
         [cluster.config]
         user = """
@@ -176,27 +189,28 @@ fn replicas_log_in_as_their_user_and_a_disabled_command_is_disabled() {
         rename-command = 'FLUSHALL ""'
         repl-diskless-sync-delay = 0
     "#;
-    let (deployment, _) = Deployment::export(scenario, "", 6);
     let as_admin =
         |words: &[&'static str]| [&["--user", "admin", "--pass", "operate"], words].concat();
-    deployment.script(&["start"]);
-    assert!(deployment.ask("n1", false, &["PING"]).starts_with("NOAUTH"), "`default` is off");
-    assert!(deployment.script(&["create"]).contains("All 16384 slots covered"));
-    deployment.wait_for("n4", &as_admin(&["INFO", "replication"]), "master_link_status:up");
-    deployment.wait_for("n1", &as_admin(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
-    deployment.wait_for("n1", &as_admin(&["FLUSHALL"]), "ERR unknown command");
-    let status = deployment.script(&["status"]);
-    assert_eq!(status.matches("master").count(), 3, "{status}");
+    for server in servers() {
+        let deployment = Deployment::start_on(&server, scenario, "", 6);
+        assert!(deployment.ask("n1", false, &["PING"]).starts_with("NOAUTH"), "`default` is off");
+        assert!(deployment.script(&["create"]).contains("All 16384 slots covered"));
+        deployment.wait_for("n4", &as_admin(&["INFO", "replication"]), "master_link_status:up");
+        deployment.wait_for("n1", &as_admin(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
+        deployment.wait_for("n1", &as_admin(&["FLUSHALL"]), "ERR unknown command");
+        let status = deployment.script(&["status"]);
+        assert_eq!(status.matches("master").count(), 3, "{status}");
+    }
 }
 
 #[test]
 #[ignore = "needs Redis: .ci/run servers"]
 fn replicas_and_sentinels_log_in_as_their_users() {
-    require_redis();
     let scenario = r#"
         title = "Users"
         sentinel.conf-files = ["s1.conf", "s2.conf", "s3.conf"]
         [replication]
+        version = "VERSION"
         replicas = 1
         base-port = PORT
         [replication.config]
@@ -214,12 +228,13 @@ fn replicas_and_sentinels_log_in_as_their_users() {
         sentinel auth-user m watch
         sentinel auth-pass m observe
     ";
-    let (deployment, _) = Deployment::export(scenario, sentinel_conf, 5);
     let as_watch =
         |words: &[&'static str]| [&["--user", "watch", "--pass", "observe"], words].concat();
-    deployment.script(&["start"]);
-    deployment.wait_for("n2", &as_watch(&["INFO", "replication"]), "master_link_status:up");
-    deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
-    deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "pubsub"]), "user=watch");
-    deployment.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
+    for server in servers() {
+        let deployment = Deployment::start_on(&server, scenario, sentinel_conf, 5);
+        deployment.wait_for("n2", &as_watch(&["INFO", "replication"]), "master_link_status:up");
+        deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "replica"]), "user=repl");
+        deployment.wait_for("n1", &as_watch(&["CLIENT", "LIST", "TYPE", "pubsub"]), "user=watch");
+        deployment.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
+    }
 }

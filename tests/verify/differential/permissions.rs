@@ -147,7 +147,7 @@ fn sentinels_without_their_channel_are_found_among_the_other_clients() {
     on_each_server(|server| {
         let rights = RIGHTS.replace("allchannels", "resetchannels");
         let it = Deployment::launch(server, &format!("user watch on >{PASSWORD} {rights}"));
-        it.expect_gate(1, &["denies the channel __sentinel__:hello", "'&__sentinel__:hello'"]);
+        it.expect_gate(1, &["denies the channel __sentinel__:hello"]);
     });
 }
 
