@@ -15,9 +15,7 @@ use super::{display_key, read::KeyCounts};
 use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, plan_moves};
 use engine::base::tr;
 
-/// The least number of large slots whose moves are tried one by one.
-const LARGEST_SLOTS: usize = 10;
-/// Such a move has to relieve its master by this fraction of the average.
+/// The move of a single large slot has to relieve its master by this fraction of the average.
 const MIN_RELIEF: u64 = 10;
 
 pub struct DistributionOptions {
@@ -35,9 +33,11 @@ impl DistributionOptions {
         self.permille as f64 / 10.0
     }
 
-    /// Keys and bytes have to be copied. CPU time and traffic only follow their slots.
-    fn cost(&self, plan: &MovePlan) -> u64 {
-        if self.unit.is_work() { plan.moves.len() as u64 } else { plan.moved() }
+    /// Orders plans, the best first. Keys and bytes have to be copied, whereas CPU time and traffic
+    /// only follow their slots.
+    fn rank(&self, plan: &MovePlan) -> (Option<u64>, u64) {
+        let cost = if self.unit.is_work() { plan.moves.len() as u64 } else { plan.moved() };
+        ((!plan.reached).then(|| fullest(plan)), cost)
     }
 
     /// Returns `None` if slots are `missing`, or there is nothing to compare.
@@ -46,10 +46,10 @@ impl DistributionOptions {
             return None;
         }
         let measure = self.unit.measure();
-        let threshold = self.threshold_percent();
-        let average = tally.total().by(measure) as f64 / layout.masters.len() as f64;
-        let draws = draws(tally, measure, average * threshold / 100.0);
-        Spread::judge(&layout.amounts(tally, measure), self.unit, draws, threshold)
+        // It is no accident that a master without slots has no keys.
+        let has_new_master = layout.masters.iter().any(|master| master.slots.is_empty());
+        let draws = if has_new_master { f64::INFINITY } else { draws(tally, measure) };
+        Spread::judge(&layout.amounts(tally, measure), self.unit, draws, self.threshold_percent())
     }
 }
 
@@ -84,6 +84,9 @@ pub struct Distribution {
     pub keys_per_slot: Vec<u64>,
     /// Number of bytes in each slot, indexed by slot.
     pub bytes_per_slot: Vec<u64>,
+    /// The hash tags that have most of their slot's load, with that slot.
+    #[serde(skip)]
+    pub main_tags: Vec<(u16, String)>,
 }
 
 #[derive(Serialize)]
@@ -171,15 +174,19 @@ pub struct Resize {
 pub struct Balance {
     /// Allowed deviation of a master's load from the mean, in percent.
     pub threshold_percent: f64,
-    /// The cheapest moves found.
+    /// The cheapest moves found. If none reach the threshold, those that help the fullest master
+    /// most.
     pub plan: MovesReport,
     /// The moves that redis-cli would make. It always takes a master's lowest slots.
     pub redis_cli: MovesReport,
     /// The commands that carry out the `redis_cli` plan. They balance the masters only if
     /// `redis_cli.reached` is true.
     pub commands: Vec<String>,
-    /// Moves of single large slots that each relieve their master, even if there is no plan.
+    /// Moves of single large slots that each relieve the fullest master.
     pub relief: Vec<MovesRow>,
+    /// Whether the commands name real nodes, instead of placeholders.
+    #[serde(skip)]
+    pub has_real_nodes: bool,
 }
 
 #[derive(Serialize)]
@@ -231,6 +238,8 @@ impl Distribution {
         }
         let unowned = tally.of(&unowned);
         let missing = missing_slots(tally, layout);
+        let mut tags = counted.tags.top(usize::MAX);
+        tags.retain(|it| it.load.by(measure) > tally.slot(it.slot).by(measure) / 2);
 
         Distribution {
             keys: total.keys,
@@ -247,6 +256,7 @@ impl Distribution {
             balance: Balance::of(tally, layout, options, missing.is_empty()),
             bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
             keys_per_slot: keys,
+            main_tags: tags.iter().map(|it| (it.slot, display_key(it.tag))).collect(),
         }
     }
 }
@@ -258,23 +268,26 @@ impl Balance {
         options: &DistributionOptions,
         has_all_nodes: bool,
     ) -> Balance {
-        let sets = layout.slot_sets();
+        let sets = if has_all_nodes { layout.slot_sets() } else { Vec::new() };
         let measure = options.unit.measure();
         let [mut plan, reshard] = [Choice::Any, Choice::Lowest].map(|choice| {
-            if has_all_nodes {
-                plan_moves(tally, &sets, measure, options.permille, choice)
-            } else {
-                MovePlan { moves: Vec::new(), after: Vec::new(), reached: false, at_least: 0 }
-            }
+            let plan = plan_moves(tally, &sets, measure, options.permille, choice);
+            MovePlan { reached: plan.reached && has_all_nodes, ..plan }
         });
-        let large = if has_all_nodes { large_moves(tally, &sets, measure) } else { Vec::new() };
-        if let Some(other) = plan_after(&large, tally, sets, options)
-            && (!plan.reached || options.cost(&other) < options.cost(&plan))
-        {
+        let reshard = for_redis_cli(reshard);
+        let large = large_moves(tally, &sets, measure);
+        let other = trim(plan_after(&large.moves, tally, sets, options));
+        plan = trim(plan);
+        if !large.moves.is_empty() && options.rank(&other) < options.rank(&plan) {
             plan = MovePlan { at_least: plan.at_least, ..other };
         }
+        if !plan.reached && options.rank(&reshard).0 < options.rank(&plan).0 {
+            plan = reshard.clone();
+            plan.moves.retain(|step| step.load > 0);
+        }
         Balance {
-            relief: large.iter().map(|step| SlotBatch::of(step).row(layout)).collect(),
+            relief: trim(large).moves.iter().map(|step| SlotBatch::of(step).row(layout)).collect(),
+            has_real_nodes: layout.masters.iter().all(|master| master.id.is_some()),
             threshold_percent: options.threshold_percent(),
             commands: reshard_commands(&reshard, layout, &options.address),
             plan: moves_report(&plan, layout),
@@ -399,47 +412,97 @@ impl SlotBatch {
     }
 }
 
-/// Moves each of the largest slots to the master with the least, if that clearly helps.
-/// `plan_moves` avoids a slot that takes its new master past the mean, however slightly.
-fn large_moves(tally: &Tally, sets: &[SlotSet], measure: Measure) -> Vec<Move> {
-    let mut loads = Vec::from_iter(sets.iter().map(|slots| tally.of(slots).by(measure)));
-    let least_gain = (loads.iter().sum::<u64>() / loads.len() as u64 / MIN_RELIEF).max(1);
-    let mut slots = Vec::new();
-    for (from, set) in sets.iter().enumerate() {
-        slots.extend(set.iter().map(|slot| (tally.slot(slot).by(measure), slot, from)));
-    }
-    slots.sort_by_key(|&(load, ..)| Reverse(load));
-    let mut moves = Vec::new();
-    for (load, slot, from) in slots.into_iter().take(LARGEST_SLOTS.max(sets.len())) {
-        let to = (0..loads.len()).min_by_key(|&master| loads[master]).unwrap_or(from);
-        let fuller_after = (loads[from] - load).max(loads[to] + load);
-        if fuller_after + least_gain <= loads[from] {
-            loads[from] -= load;
-            loads[to] += load;
-            moves.push(Move { slot, from, to, load });
-        }
-    }
-    moves
+fn fullest(plan: &MovePlan) -> u64 {
+    plan.after.iter().copied().max().unwrap_or(0)
 }
 
-/// Returns a plan that begins with these moves, if it reaches its goal and moves no slot twice.
+/// Takes back the moves from this index on.
+fn cut(plan: &mut MovePlan, from: usize) {
+    for step in plan.moves.drain(from..).rev() {
+        plan.after[step.from] += step.load;
+        plan.after[step.to] -= step.load;
+        plan.reached = false;
+    }
+}
+
+/// Drops the last moves of a plan that misses its goal, if they don't help the fullest master.
+fn trim(mut plan: MovePlan) -> MovePlan {
+    while !plan.reached
+        && let Some(last) = plan.moves.last()
+        && plan.after[last.from] + last.load <= fullest(&plan)
+    {
+        let last = plan.moves.len() - 1;
+        cut(&mut plan, last);
+    }
+    plan
+}
+
+/// Returns the part of a plan of lowest slots that `redis-cli --cluster reshard` can carry out.
+fn for_redis_cli(mut plan: MovePlan) -> MovePlan {
+    // An empty slot only moves to uncover the next one, and goes where that one goes.
+    let mut targets = vec![None; plan.after.len()];
+    let mut moves = Vec::new();
+    for step in plan.moves.iter().rev() {
+        if step.load > 0 {
+            targets[step.from] = Some(step.to);
+        }
+        moves.extend(targets[step.from].map(|to| Move { to, ..*step }));
+    }
+    moves.reverse();
+    // A master that has received slots might hand those on, instead of its own.
+    let mut gives = vec![None; plan.after.len()];
+    let changes_role = moves.iter().position(|step| {
+        !*gives[step.from].get_or_insert(true) || *gives[step.to].get_or_insert(false)
+    });
+    plan.moves = moves;
+    if let Some(index) = changes_role {
+        cut(&mut plan, index);
+        // The empty slots before that move have lost their purpose.
+        return for_redis_cli(plan);
+    }
+    trim(plan)
+}
+
+/// Moves the largest slots of the fullest master to the emptiest, while that clearly helps.
+/// `plan_moves` avoids a slot that takes its new master past the mean, however slightly.
+fn large_moves(tally: &Tally, sets: &[SlotSet], measure: Measure) -> MovePlan {
+    let mut loads = Vec::from_iter(sets.iter().map(|slots| tally.of(slots).by(measure)));
+    let least_gain = (loads.iter().sum::<u64>() / loads.len().max(1) as u64 / MIN_RELIEF).max(1);
+    let load_of = |slot: u16| tally.slot(slot).by(measure);
+    let mut sets = sets.to_vec();
+    let mut moves = Vec::new();
+    while let Some(from) = (0..loads.len()).max_by_key(|&master| loads[master])
+        && let Some(to) = (0..loads.len()).min_by_key(|&master| loads[master])
+    {
+        let helpful = least_gain..=(loads[from] - loads[to]).saturating_sub(least_gain);
+        let slots = sets[from].iter().filter(|&slot| helpful.contains(&load_of(slot)));
+        let Some(slot) = slots.min_by_key(|&slot| Reverse(load_of(slot))) else { break };
+        let load = load_of(slot);
+        sets[from].remove(slot);
+        loads[from] -= load;
+        loads[to] += load;
+        moves.push(Move { slot, from, to, load });
+    }
+    MovePlan { moves, after: loads, reached: false, at_least: 0 }
+}
+
+/// Returns a plan that begins with these moves. It ends before it would move a slot twice.
 fn plan_after(
     first: &[Move],
     tally: &Tally,
     mut sets: Vec<SlotSet>,
     options: &DistributionOptions,
-) -> Option<MovePlan> {
-    if first.is_empty() {
-        return None;
-    }
+) -> MovePlan {
+    let moved: SlotSet = first.iter().map(|step| step.slot).collect();
     for step in first {
         sets[step.from].remove(step.slot);
         sets[step.to].insert(step.slot);
     }
-    let rest = plan_moves(tally, &sets, options.unit.measure(), options.permille, Choice::Any);
-    let moves_twice = rest.moves.iter().any(|step| first.iter().any(|it| it.slot == step.slot));
-    (rest.reached && !moves_twice)
-        .then(|| MovePlan { moves: [first, &rest.moves].concat(), ..rest })
+    let mut rest = plan_moves(tally, &sets, options.unit.measure(), options.permille, Choice::Any);
+    if let Some(again) = rest.moves.iter().position(|step| moved.contains(step.slot)) {
+        cut(&mut rest, again);
+    }
+    MovePlan { moves: [first, &rest.moves].concat(), ..rest }
 }
 
 fn moves_report(plan: &MovePlan, layout: &SlotOwners) -> MovesReport {

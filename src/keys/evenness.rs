@@ -1,16 +1,19 @@
 //! Judges how evenly masters share something. Random keys are never shared exactly, so a master
-//! only stands out if it is beyond both the user's threshold and chance.
+//! only stands out if it is beyond both the user's threshold and chance. Chance explains nothing
+//! that large tags or keys cause.
 
 use libm::log;
 use serde::Serialize;
 
 use super::statistics::upper_gamma;
 use super::unit::Unit;
-use crate::slot::{Measure, Tally};
+use crate::slot::{Load, Measure, SLOTS, Tally};
 use engine::base::tr;
 
 /// The share of random lists that may be called uneven.
 const FALSE_ALARMS: f64 = 0.01;
+/// A hash tag or a key is large if it has more than this.
+const LARGE: Load = Load { keys: 10, bytes: 10_000 };
 /// A deviation within this many percentage points of the threshold is rounded to it.
 pub const ROUNDING_MARGIN: f64 = 0.05;
 /// The default of `--threshold`, in per cent.
@@ -21,7 +24,7 @@ pub const DEFAULT_THRESHOLD: f64 = 2.0;
 pub enum Evenness {
     /// All masters are within the threshold.
     Even,
-    /// Some are beyond it, but no farther than with random keys.
+    /// Some are beyond it, but no farther than with random keys of ordinary size.
     Chance,
     Uneven,
 }
@@ -30,7 +33,7 @@ pub enum Evenness {
 #[derive(Clone, Debug, Serialize)]
 pub struct Spread {
     /// `even` if all masters are within `--threshold` of the average. Otherwise `chance` if random
-    /// keys differ as much, or else `uneven`.
+    /// keys of ordinary size differ as much, or else `uneven`.
     pub verdict: Evenness,
     /// The master that is farthest from the average. If some are beyond chance, one of those.
     pub master: String,
@@ -101,6 +104,8 @@ impl Spread {
         let deviation = format_percent(self.deviation_percent.abs());
         let finding = if self.deviation_percent > 0.0 {
             tr!("{master} has {deviation} more than the average", "{master} 比平均值多 {deviation}")
+        } else if self.deviation_percent <= -100.0 {
+            tr!("{master} has none", "{master} 完全没有")
         } else {
             tr!("{master} has {deviation} less than the average", "{master} 比平均值少 {deviation}")
         };
@@ -125,21 +130,32 @@ impl Spread {
     }
 }
 
-/// Returns the number of independent draws that would vary as much as the slots do. Keys that share
-/// a tag, or that differ in size, vary more than their number suggests. A slot above `large` is a
-/// finding of its own, and excuses nothing.
-pub fn draws(tally: &Tally, measure: Measure, large: f64) -> f64 {
-    let mut small = Vec::from_iter(tally.slots().iter().map(|load| load.by(measure) as f64));
-    small.retain(|&amount| amount <= large);
-    let mean = small.iter().sum::<f64>() / small.len().max(1) as f64;
-    let squares: f64 = small.iter().map(|amount| (amount - mean).powi(2)).sum();
+/// Returns the number of independent draws that would vary as much as the ordinary keys do. Small
+/// tags and differences in size make keys vary more than their number suggests. A slot with a large
+/// tag or key adds to the total, but not to what chance explains. Infinite if all are large.
+pub fn draws(tally: &Tally, measure: Measure) -> f64 {
     let total = tally.total();
-    ((total.by(measure) as f64).powi(2) / squares).min(total.keys as f64)
+    let is_large = |slot: &Load, by: Measure| {
+        // In a long list, ordinary keys alone fill a slot up to twice the mean.
+        slot.by(by) > total.by(by).div_ceil(SLOTS.into()) * 2 + LARGE.by(by)
+    };
+    let mut ordinary = Vec::from_iter(tally.slots());
+    ordinary.retain(|slot| !is_large(slot, Measure::Keys) && !is_large(slot, measure));
+    let keys: f64 = ordinary.iter().map(|slot| slot.keys as f64).sum();
+    let amount: f64 = ordinary.iter().map(|slot| slot.by(measure) as f64).sum();
+    let mean = amount / ordinary.len() as f64;
+    let squares: f64 = ordinary.iter().map(|slot| (slot.by(measure) as f64 - mean).powi(2)).sum();
+    let of_equal_keys = amount.powi(2) / keys.max(1.0);
+    let variance = squares.clamp(of_equal_keys, of_equal_keys * LARGE.keys as f64);
+    (total.by(measure) as f64).powi(2) / variance
 }
 
 /// Returns the largest deviation towards `most` that chance explains, as a share of the average.
 fn limit_of_chance(most: f64, draws: f64, masters: f64) -> f64 {
     const HALVINGS: usize = 50;
+    if draws.is_infinite() {
+        return 0.0;
+    }
     let mut usual = 0.0;
     let mut rare = most;
     for _ in 0..HALVINGS {
@@ -151,7 +167,8 @@ fn limit_of_chance(most: f64, draws: f64, masters: f64) -> f64 {
             usual = middle;
         }
     }
-    rare.abs()
+    // Keys are whole, so the test needs half a key more to hold for short lists.
+    (rare.abs() + 0.5 * masters / draws).min(most.abs())
 }
 
 /// Returns how often random keys give one master a `share` that is this far from its `due`. This is
@@ -161,7 +178,7 @@ fn p_value(share: f64, due: f64, draws: f64) -> f64 {
     upper_gamma(0.5, draws * (term(share, due) + term(1.0 - share, 1.0 - due)))
 }
 
-fn format_percent(percent: f64) -> String {
+pub fn format_percent(percent: f64) -> String {
     if percent < 10.0 { format!("{percent:.1}%") } else { format!("{percent:.0}%") }
 }
 
@@ -170,7 +187,7 @@ mod tests {
     use super::*;
     use crate::keys::distribution::DistributionOptions;
     use crate::keys::layout::SlotOwners;
-    use crate::slot::{Load, SLOTS, SlotSet, key_slot};
+    use crate::slot::{SlotSet, key_slot};
     use engine::base::Rng;
 
     /// Returns a list with this many random names, each of which gets the `load`.
@@ -196,16 +213,43 @@ mod tests {
     }
 
     #[test]
-    fn random_keys_are_rarely_called_uneven() {
+    fn random_lists_of_any_length_are_rarely_called_uneven() {
+        const LISTS: u32 = 2000;
         let mut rng = Rng::named(1, "random lists");
+        for (keys, masters) in [(5, 3), (8, 2), (12, 3), (20, 4), (40, 30), (100, 3), (400, 10)] {
+            let mut uneven = 0;
+            for _ in 0..LISTS {
+                let mut amounts = vec![("", 0); masters];
+                for _ in 0..keys {
+                    amounts[rng.below64(masters as u64) as usize].1 += 1;
+                }
+                let spread = Spread::judge(&amounts, Unit::Keys, keys.into(), 2.0).expect("keys");
+                uneven += u32::from(spread.verdict == Evenness::Uneven);
+            }
+            // The sample may exceed the share by two standard deviations.
+            assert!(uneven <= LISTS / 100 + 9, "{uneven} lists of {keys} keys");
+        }
         let mut uneven = 0;
         for list in 0..200 {
-            let keys = [1_000, 3_000, 10_000, 30_000, 100_000][list % 5];
+            let keys = [10, 100, 1_000, 10_000, 100_000][list % 5];
             let masters = 3 + rng.below64(28) as u16;
             let tally = random_list(&mut rng, keys, one_key);
             uneven += u32::from(is_uneven(&tally, masters, Unit::Keys));
         }
-        assert!(uneven <= 10, "{uneven} of 200");
+        assert!(uneven <= 4, "{uneven} of 200");
+    }
+
+    #[test]
+    fn what_large_tags_or_keys_cause_is_never_put_down_to_chance() {
+        let mut rng = Rng::named(1, "large");
+        let tag = Load { keys: 50, bytes: 400 };
+        let value = Load { keys: 1, bytes: 1 << 20 };
+        for names in [5, 30, 200, 1000] {
+            for (load, unit) in [(tag, Unit::Keys), (tag, Unit::Bytes), (value, Unit::Bytes)] {
+                let spread = judge(&random_list(&mut rng, names, |_| load), 6, unit).expect("keys");
+                assert_eq!(spread.chance_percent, 0.0, "{names} times {load:?}");
+            }
+        }
     }
 
     #[test]

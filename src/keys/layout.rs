@@ -5,7 +5,7 @@ use crate::slot::{Measure, SLOTS, SlotSet, Tally, even_split};
 use engine::base::{Error, error, tr};
 use engine::redis_output::{NodeFlags, NodeLine, paste::nodes};
 
-/// The masters that own slots, and the owner of each slot.
+/// The masters, and the owner of each slot.
 pub struct SlotOwners {
     pub masters: Vec<Master>,
     /// Index in `masters` of each slot's owner.
@@ -61,24 +61,20 @@ impl SlotOwners {
     /// returns notes on what was left out.
     pub fn parse(file: &str, text: &str) -> Result<(SlotOwners, Vec<String>), Error> {
         let (nodes, note) = nodes(file, text).map_err(Error::listed)?;
-        let mut notes = Vec::from_iter(note);
         let mut masters = Vec::new();
         for node in nodes.nodes.iter().filter(|node| node.flags.has(NodeFlags::MASTER)) {
-            let master = Master::of(node);
-            if !master.slots.is_empty() {
-                masters.push(master);
-            } else if !node.flags.has(NodeFlags::FAIL) {
-                notes.push(tr!(
-                    "left out {}, a master without slots; give it one slot to include it",
-                    "{} 是没有槽的主节点，没有计入；分给它一个槽即可计入",
-                    master.name
-                ));
+            // A master that was replaced stays listed without slots, and cannot take any.
+            let is_gone = [NodeFlags::FAIL, NodeFlags::PFAIL, NodeFlags::NOADDR]
+                .into_iter()
+                .any(|flag| node.flags.has(flag));
+            if !node.slots.is_empty() || !is_gone {
+                masters.push(Master::of(node));
             }
         }
-        if masters.is_empty() {
+        if masters.iter().all(|master| master.slots.is_empty()) {
             return Err(error!("{file}: no master owns a slot", "{file}: 没有任何主节点拥有槽"));
         }
-        Ok((SlotOwners::new(masters), notes))
+        Ok((SlotOwners::new(masters), Vec::from_iter(note)))
     }
 
     pub fn owner(&self, slot: u16) -> Option<&Master> {

@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use super::SlotArgs;
 use super::moves::Moves;
 use super::summary::{BAR_WIDTH, MAX_MASTERS, tone_of};
-use crate::keys::evenness::Evenness;
 use crate::keys::hot_slots::SlotLoads;
 use crate::keys::unit::Unit;
 use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
@@ -154,9 +153,8 @@ fn add_masters(loads: &SlotLoads, unit: Unit, report: &mut Report) {
     if let more @ 1.. = masters.len() - listed.len() {
         report.item(tr!("and {more} more, with less", "其余 {more} 个都比这些少"));
     }
-    if spread.verdict == Evenness::Uneven || report.is_verbose() {
-        let per_slot = loads.tally.slots().iter().map(|load| load.by(unit.measure()));
-        let load_per_slot = &Vec::from_iter(per_slot);
-        Moves { balance: &loads.balance, masters, load_per_slot, unit, tags: &[] }.describe(report);
-    }
+    let per_slot = loads.tally.slots().iter().map(|load| load.by(unit.measure()));
+    let load_per_slot = &Vec::from_iter(per_slot);
+    let moves = Moves { balance: &loads.balance, masters, load_per_slot, unit, tags: &[] };
+    moves.describe(spread, report);
 }

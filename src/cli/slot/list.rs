@@ -199,12 +199,10 @@ fn read_file(
     counted.map_err(|error| at(path, &error))
 }
 
-/// Returns the first master's address, or a placeholder if the masters are not real nodes.
+/// Returns the first address of a master, or a placeholder if the masters are not real nodes.
 fn address_for_commands(layout: &SlotOwners) -> String {
-    match layout.masters.first() {
-        Some(master) if master.id.is_some() => master.name.clone(),
-        _ => "<host:port>".into(),
-    }
+    let mut names = layout.masters.iter().map(|master| master.name.as_str());
+    names.find(|name| name.contains(':')).unwrap_or("<host:port>").into()
 }
 
 fn count(

@@ -1,14 +1,14 @@
 //! The part of a report that says which slots to move.
 
-use crate::keys::distribution::{Balance, MovesReport, MovesRow, TagRow};
-use crate::keys::evenness::ROUNDING_MARGIN;
+use crate::keys::distribution::{Balance, MovesReport, MovesRow};
+use crate::keys::evenness::{Evenness, ROUNDING_MARGIN, Spread, format_percent};
 use crate::keys::unit::Unit;
 use crate::support::report::{Column, Report, Table, counted, percent};
 use engine::base::tr;
 
 /// The numbers of commands and of slots that are listed without `-v`.
-const MAX_COMMANDS: usize = 3;
-const MAX_SLOTS: usize = 5;
+const MAX_COMMANDS: usize = 8;
+const MAX_SLOTS: usize = 20;
 
 pub(super) struct Moves<'a> {
     pub balance: &'a Balance,
@@ -16,31 +16,41 @@ pub(super) struct Moves<'a> {
     pub masters: Vec<(&'a str, u64)>,
     pub load_per_slot: &'a [u64],
     pub unit: Unit,
-    pub tags: &'a [TagRow],
+    /// The hash tags that have most of their slot's load, with that slot.
+    pub tags: &'a [(u16, String)],
 }
 
 impl Moves<'_> {
-    pub fn describe(&self, report: &mut Report) {
-        let plan = &self.balance.plan;
-        if plan.reached && plan.moves.is_empty() {
+    pub fn describe(&self, spread: &Spread, report: &mut Report) {
+        let Balance { plan, relief, .. } = self.balance;
+        let is_wanted = match spread.verdict {
+            Evenness::Even => false,
+            // Differences by chance are not worth a reshard.
+            Evenness::Chance => report.is_verbose(),
+            Evenness::Uneven => true,
+        };
+        if !is_wanted || plan.reached && plan.moves.is_empty() {
             return;
         }
         report.blank();
         if !plan.reached {
-            return self.describe_failure(report);
+            report.text(self.describe_obstacle());
         }
-        let lists_slots = report.is_verbose() || plan.slots <= MAX_SLOTS;
-        if !lists_slots && 2 * self.balance.relief.len() < plan.slots {
-            self.describe_relief(report);
-        }
-        let text = self.describe_plan(plan);
-        if lists_slots {
+        let Some(text) = self.describe_plan(plan) else { return };
+        if report.is_verbose() || plan.slots <= MAX_SLOTS {
             report.text(text);
             report.table(self.table(&plan.moves));
         } else {
+            if 2 * relief.len() < plan.slots
+                && let Some(gain) = self.describe_gain(relief)
+            {
+                let slots = counted(relief.len(), "slot", "个槽");
+                report.text(tr!("Moving just {slots} {gain}:", "只迁移 {slots}，{gain}："));
+                report.table(self.table(relief));
+            }
             report.text(tr!("{text} -v lists them.", "{text}-v 会列出这些槽。"));
         }
-        if report.is_verbose() {
+        if report.is_verbose() && plan.reached {
             let least = self.unit.named_amount(plan.at_least);
             report.aside(tr!("Any plan moves at least {least}.", "任何方案都至少要迁移 {least}。"));
             report.blank();
@@ -49,71 +59,63 @@ impl Moves<'_> {
     }
 
     fn describe_commands(&self, report: &mut Report) {
-        let Balance { redis_cli, commands, .. } = self.balance;
-        if !redis_cli.reached {
+        let Balance { plan, redis_cli, commands, .. } = self.balance;
+        let slots = counted(redis_cli.slots, "slot", "个槽");
+        let load = self.unit.named_amount(redis_cli.moved);
+        let halfway = f64::midpoint(self.excess_after(&[]), self.excess_after(&plan.moves));
+        let text = if redis_cli.reached {
+            tr!(
+                "redis-cli only moves a master's lowest slots, so it needs {slots} ({load})",
+                "redis-cli 只会迁移主节点编号最小的槽，因此要迁移 {slots}（{load}）"
+            )
+        } else if let Some(gain) = self.describe_gain(&redis_cli.moves)
+            && self.excess_after(&redis_cli.moves) <= halfway
+        {
+            tr!(
+                "redis-cli only moves a master's lowest slots. With {slots} ({load}), it {gain}",
+                "redis-cli 只会迁移主节点编号最小的槽。用它迁移 {slots}（{load}），{gain}"
+            )
+        } else {
             return report.text(tr!(
-                "redis-cli cannot do that, because it only moves a master's lowest slots. Move them \
-                 one by one with CLUSTER SETSLOT and MIGRATE.",
-                "redis-cli 做不到这一点，因为它只会迁移主节点编号最小的槽。请用 CLUSTER SETSLOT 和 \
-                 MIGRATE 逐个迁移。"
+                "redis-cli only moves a master's lowest slots, so use CLUSTER SETSLOT and MIGRATE.",
+                "redis-cli 只会迁移主节点编号最小的槽，因此请用 CLUSTER SETSLOT 和 MIGRATE。"
+            ));
+        };
+        if !self.balance.has_real_nodes {
+            return report.text(tr!(
+                "{text}. For its commands, add --nodes FILE.",
+                "{text}。加上 --nodes FILE 即可得到命令。"
             ));
         }
-        let needs = tr!(
-            "redis-cli only moves a master's lowest slots, so it needs {} ({})",
-            "redis-cli 只会迁移主节点编号最小的槽，因此要迁移 {}（{}）",
-            counted(redis_cli.slots, "slot", "个槽"),
-            self.unit.named_amount(redis_cli.moved)
-        );
         if !report.is_verbose() && commands.len() > MAX_COMMANDS {
             let count = commands.len();
             return report.text(tr!(
-                "{needs}. -v lists its {count} commands.",
-                "{needs}。-v 会列出这 {count} 条命令。"
+                "{text}. -v lists its {count} commands.",
+                "{text}。-v 会列出这 {count} 条命令。"
             ));
         }
-        report.text(tr!("{needs}:", "{needs}："));
+        report.text(tr!("{text}:", "{text}："));
         for command in commands {
             report.command(command);
         }
     }
 
-    /// Says why no plan balances the masters, and what would still help.
-    fn describe_failure(&self, report: &mut Report) {
-        let Balance { plan, relief, threshold_percent: threshold, .. } = self.balance;
-        let overloaded = self.describe_overloaded_slot();
-        let may_try = overloaded.is_none() && report.is_verbose();
-        report.text(overloaded.unwrap_or_else(|| {
+    /// Says in a clause what moves do for the fullest master. `None` if its figure stays the same.
+    fn describe_gain(&self, moves: &[MovesRow]) -> Option<String> {
+        let [before, after] = [&[], moves].map(|moves| format_percent(self.excess_after(moves)));
+        (before != after).then(|| {
             tr!(
-                "No moves were found that bring all masters within {threshold}% of the average, \
-                 because single slots hold too much.",
-                "单个槽太大，没有找到能让所有主节点与平均值相差不超过 {threshold}% 的迁移方案。"
+                "takes the fullest master from {before} above the average to {after}",
+                "最满的主节点超出平均值的幅度就从 {before} 降到 {after}"
             )
-        }));
-        if !relief.is_empty() {
-            self.describe_relief(report);
-        } else if may_try && !plan.moves.is_empty() {
-            report.text(tr!("These moves come closest:", "下面的迁移最接近目标："));
-            report.table(self.table(&plan.moves));
-        }
+        })
     }
 
-    /// Lists the moves of single large slots, if any helps.
-    fn describe_relief(&self, report: &mut Report) {
-        let relief = &self.balance.relief;
-        if relief.is_empty() {
-            return;
-        }
-        let slots = counted(relief.len(), "slot", "个槽");
-        let noun = self.unit.noun();
-        let [before, after] = [&[], &relief[..]].map(|moves| {
-            let loads = self.loads_after(moves);
-            percent(loads.iter().copied().max().unwrap_or(0), loads.iter().sum::<u64>())
-        });
-        report.text(tr!(
-            "Moving just {slots} takes the fullest master from {before} of the {noun} to {after}:",
-            "只迁移 {slots}，最满的主节点所占的{noun}就从 {before} 变为 {after}："
-        ));
-        report.table(self.table(relief));
+    /// Returns how far the fullest master is above the average after these moves, in per cent.
+    fn excess_after(&self, moves: &[MovesRow]) -> f64 {
+        let loads = self.loads_after(moves);
+        let most = loads.iter().copied().max().unwrap_or(0);
+        100.0 * (most as f64 * loads.len() as f64 / loads.iter().sum::<u64>() as f64 - 1.0)
     }
 
     fn loads_after(&self, moves: &[MovesRow]) -> Vec<u64> {
@@ -128,10 +130,17 @@ impl Moves<'_> {
         loads
     }
 
-    /// Describes a plan that has reached its goal.
-    fn describe_plan(&self, plan: &MovesReport) -> String {
+    /// Returns `None` for a plan that is of no use.
+    fn describe_plan(&self, plan: &MovesReport) -> Option<String> {
         let slots = counted(plan.slots, "slot", "个槽");
         let load = self.unit.named_amount(plan.moved);
+        if !plan.reached {
+            let gain = self.describe_gain(&plan.moves)?;
+            return Some(tr!(
+                "Moving {slots} ({load}) {gain}.",
+                "迁移 {slots}（{load}），{gain}。"
+            ));
+        }
         let loads = self.loads_after(&plan.moves);
         let least = loads.iter().copied().min().unwrap_or(0);
         let most = loads.iter().copied().max().unwrap_or(0);
@@ -141,16 +150,16 @@ impl Moves<'_> {
         // The plan rounds its bounds to whole keys, which matters in a short list.
         let misses_threshold = furthest >= threshold + ROUNDING_MARGIN;
         if misses_threshold && most - least <= 1 {
-            return tr!(
+            return Some(tr!(
                 "Moving {slots} ({load}) makes the masters as even as these keys allow.",
                 "迁移 {slots}（{load}）后，各主节点就达到了这些键所能达到的最均衡状态。"
-            );
+            ));
         }
         let within = if misses_threshold { (furthest * 10.0).ceil() / 10.0 } else { threshold };
-        tr!(
+        Some(tr!(
             "Moving {slots} ({load}) brings all masters within {within}% of the average.",
             "迁移 {slots}（{load}）后，所有主节点与平均值相差不超过 {within}%。"
-        )
+        ))
     }
 
     fn table(&self, moves: &[MovesRow]) -> Table {
@@ -166,29 +175,34 @@ impl Moves<'_> {
         table
     }
 
-    /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
-    fn describe_overloaded_slot(&self) -> Option<String> {
-        let (slot, &load) = (0_u16..).zip(self.load_per_slot).max_by_key(|(_, load)| **load)?;
-        let total: u64 = self.load_per_slot.iter().sum();
-        let most = (1.0 + self.balance.threshold_percent / 100.0) / self.masters.len() as f64;
-        if load as f64 <= most * total as f64 {
-            return None;
-        }
-        let cure = match self.tags.iter().find(|tag| tag.slot == slot) {
-            Some(row) => {
-                tr!(
-                    " Use several hash tags instead of {{{}}}.",
-                    "请把 {{{}}} 拆成多个哈希标签。",
-                    row.tag
-                )
-            }
-            None => String::new(),
-        };
-        let share = percent(load, total);
+    /// Says why no plan balances the masters, and names the largest slot.
+    fn describe_obstacle(&self) -> String {
+        let slots = (0_u16..).zip(self.load_per_slot.iter().copied());
+        let (slot, load) = slots.max_by_key(|&(_, load)| load).unwrap_or_default();
+        let total: u64 = self.masters.iter().map(|&(_, load)| load).sum();
+        let share = percent(load, self.load_per_slot.iter().sum::<u64>());
         let noun = self.unit.noun();
-        Some(tr!(
-            "No move can even that out: slot {slot} alone has {share} of the {noun}.{cure}",
-            "迁移槽无法做到均衡：仅槽 {slot} 就占了全部{noun}的 {share}。{cure}"
-        ))
+        let threshold = self.balance.threshold_percent;
+        let most = (1.0 + threshold / 100.0) * total as f64 / self.masters.len() as f64;
+        let text = if load as f64 > most {
+            tr!(
+                "No move can even that out: slot {slot} alone has {share} of the {noun}.",
+                "迁移槽无法做到均衡：仅槽 {slot} 就占了全部{noun}的 {share}。"
+            )
+        } else {
+            tr!(
+                "No plan was found that brings all masters within {threshold}% of the average, \
+                 because single slots hold too much. Slot {slot} has {share} of the {noun}.",
+                "单个槽太大，没有找到能让所有主节点与平均值相差不超过 {threshold}% 的迁移方案。\
+                 槽 {slot} 占了全部{noun}的 {share}。"
+            )
+        };
+        match self.tags.iter().find(|(its, _)| *its == slot) {
+            Some((_, tag)) => tr!(
+                "{text} Use several hash tags instead of {{{tag}}}.",
+                "{text}请把 {{{tag}}} 拆成多个哈希标签。"
+            ),
+            None => text,
+        }
     }
 }

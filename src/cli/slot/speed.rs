@@ -284,7 +284,7 @@ fn add_placements(report: &mut Report, placements: &Placements) {
         let label = method.label.to_string();
         table.row([label, excess(method.fullest), share(method.moved_on_join), on_leave]);
     }
-    table.row([tr!("chance alone", "纯随机"), excess(placements.fullest_by_chance)]);
+    table.row([tr!("random master", "随机选主节点"), excess(placements.fullest_by_chance)]);
     report.table(table);
     report.aside(tr!(
         "Only with slots can you choose which keys move, and to which master.",

@@ -150,20 +150,17 @@ impl KeyListSummary<'_> {
         self.list.spread.as_ref().is_some_and(|spread| spread.verdict == Evenness::Uneven)
     }
 
-    /// Differences by chance are not worth a reshard, so their moves need `-v`.
     fn list_moves(&self, report: &mut Report) {
-        if !self.is_uneven() && !report.is_verbose() {
-            return;
-        }
+        let Some(spread) = &self.list.spread else { return };
         let masters = self.list.masters.iter();
         let moves = Moves {
             balance: &self.list.balance,
             masters: masters.map(|master| (master.name.as_str(), self.load(master))).collect(),
             load_per_slot: self.load_per_slot(),
             unit: self.unit,
-            tags: &self.list.tags.top,
+            tags: &self.list.main_tags,
         };
-        moves.describe(report);
+        moves.describe(spread, report);
     }
 
     fn list_masters(&self, report: &mut Report) {
@@ -322,8 +319,8 @@ fn describe_evenness(p: f64, mean_keys: f64) -> String {
         tr!("The slots are less even than with random keys", "各槽的键数比随机分布更不均匀")
     } else if mean_keys < MIN_MEAN_KEYS {
         tr!(
-            "Nothing is unusual, but the test is weak with fewer than 5 keys per slot",
-            "没有异常，但每槽不足 5 个键时检验效力很低"
+            "The keys per slot look random, but the test is weak with fewer than 5 each",
+            "各槽的键数看起来是随机的，但每槽不足 5 个键时检验效力很低"
         )
     } else {
         tr!("The slots are as even as with random keys", "各槽的键数与随机分布一样均匀")

@@ -19,7 +19,7 @@ const SOME: &str = "some ";
 
 /// An answer of a release that was wrong.
 struct Correction {
-    release: &'static str,
+    releases: &'static [&'static str],
     /// The beginning of the command.
     command: &'static str,
     /// The field, with everything inside it, or `exit`.
@@ -30,7 +30,7 @@ struct Correction {
 
 const CORRECTIONS: &[Correction] = &[
     Correction {
-        release: "4",
+        releases: &["4"],
         command: "what-if replies/cluster-one-view.txt",
         field: "trouble.advice",
         evidence: "One node cannot tell whether two silent masters still run. If they do, the plan's \
@@ -38,12 +38,24 @@ const CORRECTIONS: &[Correction] = &[
                    (5211e674). The warnings compared other steps with that plan.",
     },
     Correction {
-        release: "4",
+        releases: &["4"],
         command: "explain sentinel.toml",
         field: "advice.warnings",
         evidence: "The field lists steps that lose more than the plan. It warned against starting \
                    n1, in favour of a plan that went around the sentinels (5c1eb511). Starting n1 \
                    is now the plan, which states the loss.",
+    },
+    Correction {
+        releases: &["1", "2", "3", "4", "5"],
+        command: "slot --format json --keys keys.txt",
+        field: "balance.redis_cli.moves",
+        evidence: "The plan moved 4,572 slots without a single key, which helped no master.",
+    },
+    Correction {
+        releases: &["1", "2", "3", "4", "5"],
+        command: "slot --format json --keys keys.txt",
+        field: "balance.commands",
+        evidence: "The command carried out that plan.",
     },
 ];
 
@@ -120,7 +132,7 @@ impl Correction {
     fn covers(&self, version: &Path, command: &str, line: &str) -> bool {
         let (kind, path) = line.rsplit_once(' ').unwrap_or_default();
         let inside = if kind == "exit" { kind } else { path }.strip_prefix(self.field);
-        version.ends_with(self.release)
+        self.releases.iter().any(|release| version.ends_with(release))
             && command.starts_with(self.command)
             && inside.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     }

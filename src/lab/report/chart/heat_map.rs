@@ -18,8 +18,8 @@ const ROWS_PER_LABEL: usize = 16;
 /// The room for the labels of the rows, in pixels.
 const LABEL_ROOM: f64 = 72.0;
 
-/// A cell for each value, from dark for zero to light for the highest. A row is labelled with the
-/// index of its first value.
+/// A cell for each value, from dark for zero to light for the highest. The scale is logarithmic,
+/// so that one large value does not hide the others. A row is labelled with its first index.
 pub(crate) struct HeatMap {
     pub values: Vec<u64>,
     pub per_row: usize,
@@ -42,7 +42,7 @@ impl HeatMap {
             }
             for (column, &value) in values.iter().enumerate() {
                 let x = area.left + width * column as f64;
-                let fill = shade(value as f64 / highest as f64);
+                let fill = shade(libm::log1p(value as f64) / libm::log1p(highest as f64));
                 canvas.rectangle((x, y), (x + width, y + height), fill.to_rgba());
             }
         }
