@@ -3,12 +3,12 @@
 use super::layout::{Room, format_span, format_timestamp};
 use super::verdict::format_quote;
 use crate::operate::ingest::Analysis;
-use crate::operate::ingest::incident::{FailoverOption, Incident};
+use crate::operate::ingest::incident::{FailoverOption, Incident, count_outages};
 use crate::operate::ingest::outage::{Sign, time_of_day};
 use crate::operate::ingest::periods::{Lapse, Period};
 use crate::support::files::shell_quote;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
-use engine::base::{Dur, tr};
+use engine::base::{Dur, listed, tr};
 
 /// Without `-v`, the maximum number of incidents to list.
 const MAX_INCIDENTS: usize = 4;
@@ -53,7 +53,7 @@ fn takeover_sentence(incident: &Incident) -> String {
             "{new} took over from {old} by command in {time}.",
             "{new} 按命令接替了 {old}，用时 {time}。"
         )
-    } else if incident.sign == Some(Sign::LastLine) {
+    } else if incident.sign.is_some_and(Sign::is_estimate) {
         tr!("{new} replaced {old} after at most {time}.", "{new} 接替了 {old}，最多用时 {time}。")
     } else {
         tr!("{new} replaced {old} after {time}.", "{new} 接替了 {old}，用时 {time}。")
@@ -62,26 +62,29 @@ fn takeover_sentence(incident: &Incident) -> String {
 
 /// Sums up all incidents. The last one that has not ended matters most.
 pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
-    if let Some(last) = unresolved.last() {
-        return match unresolved.len() - 1 {
-            0 => incident_sentence(last),
-            more => tr!(
-                "{} The logs show no end to {} either.",
-                "{}另有 {}在日志中也没有恢复。",
-                incident_sentence(last),
-                counted(more, "other outage", "次不可用")
-            ),
-        };
+    if let Some((last, others)) = unresolved.split_last() {
+        let sentence = incident_sentence(last);
+        if others.is_empty() {
+            return sentence;
+        }
+        let masters = listed(&Vec::from_iter(others.iter().map(|it| &it.recap.master)));
+        return tr!(
+            "{sentence} The logs show no end to the failure of {masters} either.",
+            "{sentence}{masters} 的故障在日志中也没有恢复。"
+        );
     }
     let replaced: Vec<_> = incidents.iter().filter(|it| it.recap.successor.is_some()).collect();
     let Some(longest) = incidents.iter().max_by_key(|incident| duration(incident)) else {
         return tr!("No failover in these logs.", "这些日志中没有故障转移。");
     };
-    let outages = incidents.iter().filter(|it| is_outage(it)).count();
+    let outages = count_outages(incidents);
+    let failovers = counted(replaced.len(), "failover", "次故障转移");
     let all = if outages > replaced.len() {
         counted(outages, "outage", "次不可用")
+    } else if outages < replaced.iter().filter(|it| it.is_outage()).count() {
+        tr!("{} and {failovers}", "{}和 {failovers}", counted(outages, "outage", "次不可用"))
     } else {
-        counted(replaced.len(), "failover", "次故障转移")
+        failovers
     };
     let is_timed = longest.length().is_some() || longest.recap.successor.is_none();
     match replaced[..] {
@@ -92,7 +95,7 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
         _ if outages.max(replaced.len()) > 1 => {
             tr!("These logs show {all}.", "这些日志中有 {all}。")
         }
-        _ if incidents.len() == 1 || is_outage(longest) => incident_sentence(longest),
+        _ if incidents.len() == 1 || longest.is_outage() => incident_sentence(longest),
         [only] => incident_sentence(only),
         _ => tr!(
             "These logs show {}, but no completed failover.",
@@ -102,17 +105,12 @@ pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> Strin
     }
 }
 
-fn is_outage(incident: &Incident) -> bool {
-    let milestones = &incident.recap.milestones;
-    incident.period.is_some() || milestones.failed.is_some() && !milestones.is_manual
-}
-
 /// Returns the best known length of an incident's outage.
 fn duration(incident: &Incident) -> Option<Dur> {
     let least = incident.period.as_ref().map(Period::at_least);
     match incident.sign {
         _ if incident.ended_by_return().is_some() => least,
-        None | Some(Sign::LastLine) => {
+        None | Some(Sign::LastLine | Sign::Timeout) => {
             let (noticed, (_, last)) = (incident.recap.milestones.failed, incident.span());
             least.max(noticed.map(|at| Dur(last.saturating_sub(at.0))))
         }
@@ -219,19 +217,21 @@ fn add_period(report: &mut Report, analysis: &Analysis, period: &Period) {
     let span = format_span((period.from, period.to));
     report.text(match period.at_most {
         Some(_) if period.first_line.is_none() => {
-            tr!("It was back with this line:", "恢复时的日志：")
+            tr!("This line shows {} back:", "{} 恢复时的日志：", listed(&period.masters))
         }
         Some(most) => {
             let most = most.readable();
-            tr!("{span}. It lasted at most {most}.", "{span}。最多持续了 {most}。")
+            tr!("{span}. The outage lasted at most {most}.", "{span}。最多持续了 {most}。")
         }
         None if period.lapse > Lapse::ClusterDown => tr!("{span}.", "{span}。"),
-        None => tr!("{span}. It may have begun earlier.", "{span}。实际开始的时间可能更早。"),
+        None => {
+            tr!("{span}. The outage may have begun earlier.", "{span}。实际开始的时间可能更早。")
+        }
     });
     for line in period.first_line.iter().chain(&period.last_line) {
         report.item(format_quote(line, analysis));
     }
-    if let Some(meaning) = period.meaning() {
+    if let Some(meaning) = period.meaning(&analysis.all.names) {
         report.item(meaning);
     }
 }
@@ -256,9 +256,8 @@ fn add_remarks(report: &mut Report, incident: &Incident, room: Room) {
 /// Says what the beginning of the outage is based on. `None` if it is certain.
 fn start_evidence(incident: &Incident) -> Option<String> {
     let master = incident.recap.master.as_str();
-    // With sentinels, the name is that of the group, followed by the master's address.
-    let node = master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'));
-    let fault = format!("--fault {}=TIME", shell_quote(node));
+    let server = incident.server();
+    let fault = format!("--fault {}=TIME", shell_quote(server));
     Some(match incident.sign {
         None if incident.is_undecided => return None,
         None if !incident.is_master_known => tr!(
@@ -266,16 +265,20 @@ fn start_evidence(incident: &Incident) -> Option<String> {
             "日志中看不出是哪个主节点故障，也看不出故障的时间。"
         ),
         None => tr!(
-            "The logs do not show when the master failed. If you know, add `{fault}`.",
-            "日志中看不出主节点故障的时间。如果你知道，请加上 `{fault}`。"
+            "The logs do not show when {server} failed. If you know, add `{fault}`.",
+            "日志中看不出 {server} 故障的时间。如果你知道，请加上 `{fault}`。"
         ),
         Some(Sign::LastLine) => tr!(
             "Measured from the last line that {master} logged.\nIf it failed later, add `{fault}`.",
             "从 {master} 的最后一行日志算起。\n如果故障发生得更晚，请加上 `{fault}`。"
         ),
+        Some(Sign::Timeout) => tr!(
+            "Measured from the earliest failure that the node timeout allows.\nIf you know when {master} failed, add `{fault}`.",
+            "从节点超时所允许的最早故障时刻算起。\n如果你知道 {master} 何时故障，请加上 `{fault}`。"
+        ),
         Some(Sign::Link) => tr!(
-            "Measured from a replica's last contact with the master; --fault sets the start.",
-            "以从节点与主节点最后一次联系为起点；可以用 --fault 另行指定。"
+            "Measured from the loss of replication from {server}; --fault sets the start.",
+            "以来自 {server} 的复制中断为起点；可以用 --fault 另行指定。"
         ),
         Some(Sign::Exit) => {
             tr!("Measured from the shutdown of {master}.", "从 {master} 关闭的时刻算起。")

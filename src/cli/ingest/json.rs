@@ -159,6 +159,7 @@ fn sign_name(sign: Sign) -> &'static str {
         Sign::Exit => "shutdown",
         Sign::Link => "connection",
         Sign::LastLine => "last-line",
+        Sign::Timeout => "timeout",
     }
 }
 

@@ -76,6 +76,7 @@ fn add_answer(
             let trouble = warnings::first_meaning(analysis)
                 .unwrap_or_else(|| tr!("Some lines report trouble.", "有些日志行报告了异常。"));
             report.answer(Tone::Warning, tr!("{trouble} {summary}", "{trouble}{summary}"));
+            warnings::add_restarts(report, analysis, room);
         }
         None => {
             report.answer(Tone::Strong, summary);

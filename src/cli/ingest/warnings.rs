@@ -1,18 +1,46 @@
 //! The part of `ingest`'s report that quotes other lines which report trouble.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use super::layout::Room;
 use super::verdict::{format_quote, max_shown};
 use crate::operate::ingest::Analysis;
 use crate::operate::ingest::warnings::LogWarning;
 use crate::support::report::{Report, counted};
-use engine::base::{listed, tr};
+use engine::base::{Dur, listed, tr};
+use engine::trace::Fact;
 
 /// Without `-v`, the maximum number of kinds of warnings.
 const MAX_WARNINGS: usize = 4;
 
 /// Says what the first known line of trouble means.
 pub(super) fn first_meaning(analysis: &Analysis) -> Option<String> {
-    analysis.warnings.iter().filter(|it| it.needs_attention()).find_map(LogWarning::meaning)
+    analysis
+        .warnings
+        .iter()
+        .filter(|it| it.needs_attention())
+        .find_map(|it| it.meaning(&analysis.all.names))
+}
+
+/// Says for how long each process was down whose log shows both its shutdown and its next start.
+pub(super) fn add_restarts(report: &mut Report, analysis: &Analysis, room: Room) {
+    let mut stopped = BTreeMap::new();
+    let mut restarts = Vec::new();
+    for event in &analysis.all.trace.events {
+        if event.fact == Fact::ShutdownRequested {
+            stopped.insert(event.host, event.clock);
+        } else if matches!(event.fact, Fact::Started { .. })
+            && let Some(since) = stopped.remove(&event.host)
+        {
+            restarts.push((Dur(event.clock.saturating_sub(since)), event.host));
+        }
+    }
+    restarts.sort_by_key(|&(time, _)| Reverse(time));
+    for (time, host) in restarts.into_iter().take(max_shown(report, room, MAX_WARNINGS)) {
+        let name = analysis.all.names.host_name(host);
+        report.item(tr!("{name} was down for {}.", "{name} 停止了 {}。", time.readable()));
+    }
 }
 
 /// Adds one line of each kind that reports trouble. Symptoms and routine lines need `-v`.
@@ -38,7 +66,7 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
     let shown = max_shown(report, room, MAX_WARNINGS);
     for warning in warnings.iter().take(shown) {
         report.item(format_warning(warning, analysis));
-        if let Some(meaning) = warning.meaning()
+        if let Some(meaning) = warning.meaning(&analysis.all.names)
             && !shown_meanings.contains(&meaning)
         {
             report.item(&meaning);

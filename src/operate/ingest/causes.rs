@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::{Known, process::LoggedPromotion, servers::LoggedServers};
 use engine::base::{Id, SimTime};
-use engine::redis::registry::Registry;
+use engine::redis::registry::{NodeName, Registry};
 use engine::trace::{Event, Fact, FactId, HostId, NodeId};
 
 /// State for inferring causes: events that may cause later ones, and each replica's master.
@@ -46,6 +46,12 @@ struct StartedElection {
 
 pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
     (0..names.node_count()).map(NodeId::new).find(|&n| names.owner(n) == Some(host))
+}
+
+/// Returns the name of the process with this node id or sentinel id.
+pub(super) fn name_with_id<'a>(id: &str, names: &'a Registry) -> Option<&'a str> {
+    let node = names.find_node(NodeName::from_hex(id)?)?;
+    Some(names.host_name(names.owner(node)?))
 }
 
 /// Sets the times and causes of sorted events, and adds the events that they imply.

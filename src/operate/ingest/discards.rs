@@ -73,7 +73,7 @@ fn replicas<'a>(
     let addresses = discards.into_iter().filter_map(|discard| discard.replica.as_deref());
     let names = BTreeSet::from_iter(addresses.map(|address| servers.name_at(address)));
     if names.is_empty() {
-        tr!("a replica", "某个从节点")
+        tr!("an unidentified replica", "某个身份不明的从节点")
     } else {
         listed(&Vec::from_iter(names))
     }

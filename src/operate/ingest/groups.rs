@@ -38,8 +38,8 @@ impl<'a> GroupJudge<'a> {
         verdict.health.has_agreement = running.len() > 1;
         let mut named = supporters_by_master(&running);
         let mut unfit = Vec::new();
-        named.retain(|address, _| {
-            let Some(problem) = self.unfit_master(address) else { return true };
+        named.retain(|address, supporters| {
+            let Some(problem) = self.unfit_master(address, supporters) else { return true };
             unfit.push(problem);
             false
         });
@@ -51,7 +51,7 @@ impl<'a> GroupJudge<'a> {
             Some(master) => self.judge_with_master(master, &named[master], &running, &mut verdict),
         }
         if master.is_none() {
-            let links = self.members().filter_map(|s| s.link_problem(self.servers.name(s.host)));
+            let links = self.members().filter_map(|s| s.link_problem(self.servers));
             verdict.problems.extend(links);
         }
         verdict
@@ -67,7 +67,7 @@ impl<'a> GroupJudge<'a> {
     ) {
         verdict.health.master = self.last_answer(master, supporters);
         self.add_dissenters(master, supporters, running, verdict);
-        self.add_tilts(supporters, verdict);
+        self.add_tilts(master, supporters, verdict);
         self.add_other_masters(master, supporters, verdict);
         self.add_unreachable_replicas(supporters, verdict);
         self.add_replica_problems(master, supporters, verdict);
@@ -120,13 +120,14 @@ impl<'a> GroupJudge<'a> {
     }
 
     /// Returns the problem of a master that sentinels consider up, if its own log says otherwise.
-    fn unfit_master(&self, address: &str) -> Option<LogProblem> {
+    fn unfit_master(&self, address: &str, supporters: &[HostAndView<'a>]) -> Option<LogProblem> {
         let server = self.server_at(address)?;
+        let who = self.listed(supporters);
         let name = self.servers.name(server.host);
         if server.run.is_replica {
             let text = tr!(
-                "The sentinels name {name} as the master, but it is a replica.",
-                "哨兵认为 {name} 是主节点，但它是从节点。"
+                "{name} is a replica, but is the master according to {who}.",
+                "{who} 认为 {name} 是主节点，但它是从节点。"
             );
             let line = server.role_line.as_ref()?;
             return Some(LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion));
@@ -140,14 +141,18 @@ impl<'a> GroupJudge<'a> {
             return None;
         }
         let text = tr!(
-            "{name} is not running, but a sentinel still considers it up.",
-            "{name} 没有在运行，但仍有哨兵认为它在线。"
+            "{name} is not running, but is still considered up by {who}.",
+            "{name} 没有在运行，但 {who} 仍认为它在线。"
         );
         let mut problem = LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion);
         problem.details = self.idle_sentences();
         problem.is_master_down = true;
         problem.down_master = Some(server.host);
         Some(problem)
+    }
+
+    pub(super) fn listed(&self, sentinels: &[HostAndView<'a>]) -> String {
+        self.servers.listed(sentinels.iter().map(|&(host, _)| host))
     }
 
     fn idle_sentences(&self) -> Vec<String> {
@@ -173,8 +178,7 @@ impl<'a> GroupJudge<'a> {
         );
         let mut problem = LogProblem::new(harm, text, line).at(Gate::Clients);
         for (address, sentinels) in named {
-            let who = self.servers.listed(sentinels.iter().map(|(host, _)| *host));
-            problem.details.push(named_by(address, &who));
+            problem.details.push(named_by(address, &self.listed(sentinels)));
         }
         Some(problem)
     }
@@ -201,9 +205,10 @@ impl<'a> GroupJudge<'a> {
                 );
                 verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Clients));
             } else if let Some(line) = view.announced_master_down() {
+                let who = self.listed(supporters);
                 let text = tr!(
-                    "{name} considers the master down, but not all sentinels do.",
-                    "{name} 认为主节点已下线，但并非所有哨兵都这样认为。"
+                    "{name} considers {master} down, unlike {who}.",
+                    "{name} 认为 {master} 已下线，但 {who} 不这样认为。"
                 );
                 verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Agreement));
             }
@@ -211,11 +216,11 @@ impl<'a> GroupJudge<'a> {
     }
 
     /// Adds the sentinels that cannot judge the master, because they are in TILT.
-    fn add_tilts(&self, supporters: &[HostAndView<'a>], verdict: &mut LogVerdict) {
+    fn add_tilts(&self, master: &str, supporters: &[HostAndView<'a>], verdict: &mut LogVerdict) {
         let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
         if let Some(line) = tilts.first() {
             let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
-            let text = tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。");
+            let text = tr!("Not all sentinels watch {master}.", "并非所有哨兵都在监控 {master}。");
             let mut problem = LogProblem::new(harm, text, line).at(Gate::Suspicion);
             problem.details = self.idle_sentences();
             verdict.problems.push(problem);
@@ -273,9 +278,10 @@ impl<'a> GroupJudge<'a> {
                 && let Some(line) = &peer.down
             {
                 let address = &peer.address;
+                let who = self.listed(supporters);
                 let text = tr!(
-                    "The sentinels consider the replica {address} down.",
-                    "哨兵认为从节点 {address} 已下线。"
+                    "The replica {address} does not reply to {who}.",
+                    "{who} 收不到从节点 {address} 的回复。"
                 );
                 verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
             }
@@ -308,7 +314,7 @@ impl<'a> GroupJudge<'a> {
             let followed = server.ties.upstream.address.as_deref();
             if let Some(line) = &server.run.exit {
                 verdict.problems.push(stopped(name, line));
-            } else if let Some(problem) = server.link_problem(name) {
+            } else if let Some(problem) = server.link_problem(self.servers) {
                 verdict.problems.push(problem);
             } else if let Some(other) = followed.filter(|at| *at != master)
                 && self.views.former_masters.contains(other)

@@ -20,6 +20,8 @@ pub struct Incident {
     pub title: Option<String>,
     /// The evidence for the beginning.
     pub sign: Option<Sign>,
+    /// In a cluster, when the master must have been down already, to be marked FAIL when it was.
+    pub down_by: Option<u64>,
     /// When the shard was served again, by a new master or by the old one. For Sentinel, when the
     /// sentinels announced the new master.
     pub ended: Option<u64>,
@@ -56,7 +58,7 @@ impl FailoverOption {
 impl Incident {
     pub(super) fn new(master: Option<String>, began: Option<(u64, Sign)>) -> Incident {
         let mut incident = Incident { is_master_known: master.is_some(), ..Incident::default() };
-        incident.recap.master = master.unwrap_or_else(|| tr!("{UNKNOWN}", "某个主节点"));
+        incident.recap.master = master.unwrap_or_else(|| tr!("{UNKNOWN}", "某个身份不明的主节点"));
         incident.recap.milestones.began = began.map(|(at, _)| SimTime(at));
         incident.sign = began.map(|(_, sign)| sign);
         incident
@@ -77,6 +79,36 @@ impl Incident {
 
     pub(super) fn time_span(&self) -> LogPeriod {
         LogPeriod { first: self.first_time(), last: self.last_time() }
+    }
+
+    /// Returns the time in which the logs prove the outage. An estimated beginning is left out.
+    pub(super) fn proven_span(&self) -> LogPeriod {
+        if let Some(period) = self.ended_by_return() {
+            return period.span();
+        }
+        let mut span = self.time_span();
+        if self.sign.is_some_and(Sign::is_estimate) {
+            span.first = self.noticed().unwrap_or(span.first);
+        }
+        let Some(period) = &self.period else { return span };
+        LogPeriod { first: span.first.min(period.from), last: span.last.max(period.to) }
+    }
+
+    /// Returns when a log first shows a doubt about the master.
+    pub(super) fn noticed(&self) -> Option<u64> {
+        let milestones = &self.recap.milestones;
+        milestones.suspected.or(milestones.failed).map(|at| at.0)
+    }
+
+    /// Returns the master's name, or its address if sentinels call it `GROUP (ADDRESS)`.
+    pub fn server(&self) -> &str {
+        let master = &self.recap.master;
+        master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'))
+    }
+
+    pub fn is_outage(&self) -> bool {
+        let milestones = &self.recap.milestones;
+        self.period.is_some() || milestones.failed.is_some() && !milestones.is_manual
     }
 
     pub(super) fn first_time(&self) -> u64 {
@@ -104,6 +136,54 @@ impl Incident {
     pub fn ended_by_return(&self) -> Option<&Period> {
         self.period.as_ref().filter(|period| period.end == Some(PeriodEnd::Return))
     }
+}
+
+/// Counts the stretches without writes. Masters that are down at the same time make one.
+pub fn count_outages(incidents: &[Incident]) -> usize {
+    let mut spans = Vec::new();
+    for incident in incidents.iter().filter(|incident| incident.is_outage()) {
+        let span = incident.proven_span();
+        spans.push(LogPeriod {
+            first: span.first.min(incident.down_by.unwrap_or(u64::MAX)),
+            ..span
+        });
+    }
+    spans.sort_by_key(|span| span.first);
+    let mut count = 0;
+    let mut until = None;
+    for span in spans {
+        count += usize::from(until.is_none_or(|until| span.first > until));
+        until = until.max(Some(span.last));
+    }
+    count
+}
+
+/// Joins the incidents that tell of the same failure of one master, as different processes saw it.
+pub(super) fn join_repeated(incidents: Vec<Incident>) -> Vec<Incident> {
+    let is_failure =
+        |it: &Incident| it.is_master_known && !it.is_data_loss && !it.recap.milestones.is_manual;
+    // A failover tells the most, and then an outage that goes on.
+    let weight = |it: &Incident| (it.recap.successor.is_some(), !it.is_over());
+    let mut joined: Vec<Incident> = Vec::new();
+    for mut incident in incidents {
+        let earlier = joined.iter_mut().rfind(|it| it.recap.master == incident.recap.master);
+        let Some(earlier) = earlier.filter(|it| {
+            is_failure(it)
+                && is_failure(&incident)
+                && (it.recap.successor.is_none() || incident.recap.successor.is_none())
+                && incident.proven_span().first < it.proven_span().last
+        }) else {
+            joined.push(incident);
+            continue;
+        };
+        if weight(&incident) > weight(earlier) {
+            std::mem::swap(earlier, &mut incident);
+        } else {
+            incident.remarks.retain(|remark| !earlier.remarks.contains(remark));
+            earlier.remarks.extend(incident.remarks);
+        }
+    }
+    joined
 }
 
 /// Returns the times of the milestones up to the end of an outage.

@@ -188,15 +188,12 @@ impl MasterContact {
     pub fn describe_rejection(&self, name: &str) -> Option<String> {
         let Rejection { code, first, last } = self.rejection.as_ref()?;
         if distance(*first, *last) < Dur::secs(1) {
-            return Some(tr!(
-                "The master rejected {name} with {code}.",
-                "主节点以 {code} 拒绝了 {name}。"
-            ));
+            return Some(tr!("{name} was rejected with {code}.", "{name} 被以 {code} 拒绝。"));
         }
         let time = distance(*first, *last).rounded();
         Some(tr!(
-            "The master rejected {name} with {code} for {time}.",
-            "主节点以 {code} 拒绝 {name}，持续了 {time}。"
+            "{name} was rejected with {code} for {time}.",
+            "{name} 被以 {code} 拒绝，持续了 {time}。"
         ))
     }
 }

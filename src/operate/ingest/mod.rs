@@ -9,8 +9,8 @@
 //! Start with [`Log`], then [`ingest`], or [`merge`] for logs of any length. `source` reads
 //! lines, `scan` identifies their writers, and `merging` turns them into events. `cluster` and
 //! `watched` (for sentinels) find the milestones of each `incident`.
-//! `periods` finds when writes failed, whatever ended that. [`sentinel`]
-//! calculates the same failover metrics as the recordings have.
+//! `periods` finds when writes failed, whatever ended that, and `companions` what else went down.
+//! [`sentinel`] calculates the same failover metrics as the recordings have.
 //!
 //! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
 //! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `standalone` judge a
@@ -23,6 +23,7 @@ mod activity;
 mod causes;
 mod cluster;
 mod collector;
+mod companions;
 mod data_history;
 mod discards;
 mod failed_starts;

@@ -3,7 +3,7 @@
 use engine::trace::log::Date;
 
 /// Placeholder name for a lost master that the logs do not identify.
-pub const UNKNOWN: &str = "a master";
+pub const UNKNOWN: &str = "an unidentified master";
 
 /// The evidence used to determine when a master was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,6 +19,15 @@ pub enum Sign {
     /// The timestamp of the last line in the master's log. The master was lost at some point after
     /// this.
     LastLine,
+    /// The earliest time that the node timeout allows, before the first suspicion.
+    Timeout,
+}
+
+impl Sign {
+    /// Returns whether the outage may have begun later.
+    pub fn is_estimate(self) -> bool {
+        matches!(self, Sign::LastLine | Sign::Timeout)
+    }
 }
 
 /// Formats a timestamp as a time of day, such as `10:05:20.850`.

@@ -2,7 +2,8 @@
 //! failover.
 
 use super::activity::LogActivity;
-use super::incident::{Incident, unresolved};
+use super::companions;
+use super::incident::{Incident, join_repeated, unresolved};
 use super::link::MasterLink;
 use super::periods::{self, Period, PeriodSources};
 use super::process::LoggedProcess;
@@ -44,7 +45,13 @@ pub(super) fn find(
         node_timeout,
         failing_until: verdict.has(Harm::Outage).then_some(end),
     });
-    periods::add_to_incidents(&periods, &mut incidents);
+    periods::add_to_incidents(&periods, &mut incidents, servers);
+    let mut incidents = join_repeated(incidents);
+    for incident in &mut incidents {
+        if let Some(sentence) = companions::describe(incident, trace, servers, node_timeout) {
+            add_companions(sentence, incident, &mut verdict);
+        }
+    }
     verdict.problems.extend(discards::find(servers, &periods));
     verdict.sort();
     let detection = (node_timeout * 2).max(USUAL_DETECTION);
@@ -58,6 +65,16 @@ pub(super) fn find(
         incidents[i].is_undecided |= is_undecided;
     }
     (incidents, periods, verdict)
+}
+
+/// Adds the sentence to the problem of a master that is still down, which it may explain, or else
+/// to the incident.
+fn add_companions(sentence: String, incident: &mut Incident, verdict: &mut LogVerdict) {
+    let mut lost = verdict.problems.iter_mut().filter(|problem| problem.is_master_down);
+    match lost.find(|problem| problem.text.contains(incident.server())) {
+        Some(problem) if !incident.is_over() => problem.details.insert(0, sentence),
+        _ => incident.remarks.insert(0, sentence),
+    }
 }
 
 /// Returns whether a replica has lost its master since `clock`, and the logs `end` before others

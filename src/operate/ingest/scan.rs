@@ -7,8 +7,9 @@ use super::failed_starts::FailedStarts;
 use super::line_ids::{mentioned, own_id_in};
 use super::not_a_log::not_a_log;
 use super::writers::{PidHistory, Writers};
-use super::{Source, meanings::meaning, numbered::has_line_numbers};
+use super::{Source, meanings::has_meaning, meanings::meaning, numbered::has_line_numbers};
 use engine::base::{Bilingual, Error, text};
+use engine::redis::registry::Registry;
 use engine::redis_output::paste::log::Unwrapper;
 use engine::trace::read::{self, Line, is_broken, line};
 
@@ -167,7 +168,7 @@ impl LogScan {
                 number,
                 text: text.trim_end().chars().take(KEPT_CHARS).collect(),
             });
-            if self.skipped_trouble.is_none() && meaning(text).is_some() && line(text).is_none() {
+            if self.skipped_trouble.is_none() && has_meaning(text) && line(text).is_none() {
                 self.skipped_trouble = Some(SkippedLine { number, text: text.into() });
             }
         }
@@ -186,7 +187,8 @@ impl LogScan {
         }
         let mut notes = Vec::from_iter(self.skipped_note(log));
         if let Some(SkippedLine { number, text }) = &self.skipped_trouble {
-            let meaning = Bilingual::new(|| meaning(text).unwrap_or_default());
+            let meaning =
+                Bilingual::new(|| meaning(text, &[log], &Registry::default()).unwrap_or_default());
             notes.push(text!(
                 "{log}: line {number} has no time, but reports trouble. {meaning}",
                 "{log}: 第 {number} 行没有时间，但它报告了问题。{meaning}"

@@ -35,7 +35,7 @@ fn problem(servers: LoggedServers<'_>, server: &LoggedProcess) -> Option<LogProb
             Some(LogProblem { harm: Harm::Doubt, is_master_down: true, ..stopped(name, line) })
         }
         Some(line) => Some(stopped(name, line)),
-        None if server.run.is_replica => server.link_problem(name),
+        None if server.run.is_replica => server.link_problem(servers),
         None => server.disk_problem(name),
     }
 }

@@ -132,21 +132,20 @@ impl<'a> GroupJudge<'a> {
     }
 
     fn describe_suspicion(&self, address: &str, running: &[HostAndView<'a>]) -> String {
-        let views = || running.iter().map(|(_, view)| *view);
         let name = self.name;
-        let accusers = views().filter(|view| view.announced_master_down().is_some()).count();
-        let is_confirmed = self.views.quorum != Some(1) && views().any(LoggedView::has_quorum);
-        if accusers == 1 && !is_confirmed {
-            tr!(
-                "One sentinel considers the master of {name}, {address}, down.",
-                "有一个哨兵认为 {name} 的主节点 {address} 已下线。"
-            )
-        } else {
-            tr!(
-                "The sentinels consider the master of {name}, {address}, down.",
-                "哨兵认为 {name} 的主节点 {address} 已下线。"
-            )
+        let mut accusers = running.to_vec();
+        accusers.retain(|(_, view)| view.announced_master_down().is_some());
+        let mut who = self.listed(&accusers);
+        let is_confirmed =
+            self.views.quorum != Some(1) && running.iter().any(|(_, view)| view.has_quorum());
+        if accusers.len() == 1 && is_confirmed {
+            who = tr!("{who} and the rest of a quorum", "{who} 和构成 quorum 的其他哨兵");
         }
+        let consider = if accusers.len() == 1 && !is_confirmed { "considers" } else { "consider" };
+        tr!(
+            "{who} {consider} the master of {name}, {address}, down.",
+            "{who} 认为 {name} 的主节点 {address} 已下线。"
+        )
     }
 }
 

@@ -84,9 +84,9 @@ impl SyncCause {
     }
 
     /// Returns a sentence, for a line that is only quoted.
-    pub fn meaning(self) -> String {
+    pub fn meaning(self, replica: &str) -> String {
         let why = self.clause();
-        tr!("A replica failed to sync, because {why}.", "从节点曾同步失败，因为{why}。")
+        tr!("{replica} failed to sync, because {why}.", "{replica} 曾同步失败，因为{why}。")
     }
 
     /// Says in a clause what goes wrong for the replica.

@@ -254,7 +254,7 @@ fn add_loops_of_replicas(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
         let series = found.series;
         let failure = failure_on_master(servers, replica, series).or(series.failure.as_ref());
         if found.goes_on
-            && let Some(link) = replica.link_problem(servers.name(replica.host))
+            && let Some(link) = replica.link_problem(servers)
         {
             // The loop says more than that the link is down.
             verdict.problems.retain(|p| p.harm != Harm::Replica || p.evidence != link.evidence);
@@ -325,10 +325,10 @@ fn loop_problem(replica: &str, found: LoggedLoop<'_>, failure: Option<&SyncFailu
         }
         None => {
             let hint = tr!(
-                "No line says why. A master logs it when client-output-buffer-limit or \
-                 repl-timeout makes it drop a replica.",
-                "没有哪行日志说明原因。主节点因 client-output-buffer-limit 或 repl-timeout \
-                 断开从节点时，会记录在它自己的日志中。"
+                "No line says why. If client-output-buffer-limit or repl-timeout dropped \
+                 {replica}, its master's log says so.",
+                "没有哪行日志说明原因。如果 {replica} 是因 client-output-buffer-limit 或 \
+                 repl-timeout 被断开的，它的主节点会记录在日志中。"
             );
             let text = tr!("{what}.", "{what}。");
             LogProblem::new(harm, text, &series.last).because(extent).because(hint)

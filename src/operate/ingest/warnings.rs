@@ -11,6 +11,7 @@ use super::process::LoggedProcess;
 use super::verdict::{LogVerdict, Quote};
 use super::{LogPeriod, distance, elapsed};
 use engine::base::Dur;
+use engine::redis::registry::Registry;
 use engine::trace::read::{Line, captures};
 use engine::trace::sentinel::{Kind, SentinelNote};
 use engine::trace::{CantFailover, Fact, HostId, LogLevel};
@@ -108,8 +109,11 @@ impl LogWarning {
     }
 
     /// Returns whole sentences, if the kind of line is a known one.
-    pub fn meaning(&self) -> Option<String> {
-        meaning(&self.first.text)
+    pub fn meaning(&self, names: &Registry) -> Option<String> {
+        let mut logs = Vec::from_iter(self.hosts.iter().copied());
+        logs.sort_by_key(|&host| host != self.first.host);
+        let logs = Vec::from_iter(logs.into_iter().map(|host| names.host_name(host)));
+        meaning(&self.first.text, &logs, names)
     }
 }
 

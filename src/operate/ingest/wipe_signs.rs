@@ -41,7 +41,7 @@ pub(super) fn suspect(servers: LoggedServers<'_>) -> Option<LogProblem> {
         "{name} 启动时没有数据，{replica} 随后复制了它。"
     );
     Some(LogProblem::new(Harm::Doubt, text, line).because(tr!(
-        "Unless that replica was new, its data is lost. Its log shows that.",
-        "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
+        "Unless {replica} was new, its data is lost. Its log shows that.",
+        "除非 {replica} 是新加的，否则它的数据已经丢失。详情见它的日志。"
     )))
 }

@@ -40,7 +40,8 @@ transcripts![
     sentinel_trouble,
     sources,
     starts,
-    syncs
+    syncs,
+    together
 ];
 
 /// Logs have whole milliseconds, and the recorder's clock differs slightly.

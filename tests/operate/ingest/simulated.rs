@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
 
-use engine::base::Dur;
+use engine::base::{Dur, Rng};
+use engine::trace::read::clock;
 use flate2::{Compression, write::GzEncoder};
 use serde_json::Value;
 
@@ -54,6 +55,76 @@ do.kill = "n{victim}"
             assert_eq!((&outage["winner"], &outage["votes"]), (&last["to"], &count.into()));
         }
     }
+}
+
+/// Returns a scenario in which four processes stop, die or freeze within a few seconds.
+fn overlapping_faults(seed: u64, has_sentinels: bool) -> String {
+    let mut rng = Rng::named(seed, "overlapping faults");
+    let config = "repl-diskless-sync-delay = 0, appendonly = 'yes', loglevel = 'notice'";
+    let mut text = String::from("title = 't'\nend = '26s'\n");
+    let mut nodes = if has_sentinels {
+        text += "[sentinel]\ndown-after-milliseconds = 2000\nfailover-timeout = 5000\n";
+        text += &format!("[replication]\nreplicas = 2\nconfig = {{ {config} }}\n");
+        vec!["n1", "n2", "n3", "s1", "s2"]
+    } else {
+        text += "[cluster]\nform = 'nodes.conf'\n";
+        text += &format!("config = {{ {config}, cluster-node-timeout = 2000 }}\n");
+        vec!["n1", "n2", "n3", "n4", "n5"]
+    };
+    let mut at = 1000;
+    for _ in 0..4 {
+        let node = nodes.remove(rng.below64(2) as usize);
+        let fault = ["kill", "stop", "pause"][rng.below64(3) as usize];
+        text += &format!("[[step]]\nat = '{at}ms'\ndo.{fault} = '{node}'\n");
+        if rng.below64(4) > 0 {
+            text += &format!("for = '{}ms'\n", 500 + rng.below64(8000));
+        }
+        at += rng.below64(5000);
+    }
+    text
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn counts_each_outage_of_overlapping_faults_once() {
+    let mut repeated = 0;
+    for seed in 0..sweep::choose(9, 60) as u64 {
+        let folder = tempfile::tempdir().expect("a folder");
+        let folder = folder.path();
+        let has_sentinels = seed % 3 == 2;
+        let scenario = overlapping_faults(seed, has_sentinels);
+        let parsed = slotscope::scenario::parse("s", &scenario, Path::new("")).expect("a scenario");
+        let run = parsed.run(seed, engine::trace::Level::Notice);
+        super::broken::write_logs(&run.world, folder, true);
+        let real = engine::service::Account::of(&run.world).outages.len();
+
+        let args = ["ingest", ".", "--node-timeout", "2s", "--format"];
+        let report = in_folder(folder, &[&args[..], &["text"]].concat()).out;
+        let context = format!("{scenario}\n{real} outages\n{report}");
+        let words = Vec::from_iter(report.split_whitespace());
+        if let Some(pair) = words.windows(2).find(|pair| pair[1].starts_with("outages")) {
+            assert!(pair[0].parse::<usize>().expect("a count") <= real, "{context}");
+        }
+        let json = in_folder(folder, &[&args[..], &["json"]].concat()).out;
+        let json: Value = serde_json::from_str(&json).expect("JSON");
+        let periods = json["periods"].as_array().expect("periods").iter();
+        let periods = periods.filter(|it| it["kind"] != "two-masters" && it["kind"] != "cut-off");
+        assert!(periods.count() <= real, "{context}");
+
+        let time = |value: &Value| clock(value.as_str().expect("text")).expect("a time");
+        let mut last_ends = BTreeMap::new();
+        for outage in json["outages"].as_array().expect("outages") {
+            let Some(master) = outage["master"].as_str() else { continue };
+            // The replica of n1 is n4, and so on.
+            let shard = if has_sentinels { 0 } else { master.as_bytes()[1] % 3 };
+            let is_estimate = outage["evidence"] == "last-line";
+            let known = time(&outage[if is_estimate { "to" } else { "from" }]);
+            let last_end = last_ends.insert(shard, time(&outage["to"]));
+            assert!(last_end.is_none_or(|end| end <= known), "{context}");
+        }
+        repeated += usize::from(real > 1);
+    }
+    assert!(repeated > 0, "no run has several outages");
 }
 
 /// Returns the table of phases in a report: each name, and its length in milliseconds.

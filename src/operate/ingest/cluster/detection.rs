@@ -8,6 +8,8 @@ use crate::operate::ingest::{node_history::NodeHistory, outage::Sign, servers::L
 use engine::base::{Dur, SimTime};
 use engine::trace::{HostId, NodeId};
 
+const DEFAULT_NODE_TIMEOUT: Dur = Dur::secs(15);
+
 /// The sources from which a failure is dated.
 pub(super) struct FailureEvidence<'a> {
     pub servers: LoggedServers<'a>,
@@ -27,10 +29,18 @@ impl FailureEvidence<'_> {
         replica: Option<HostId>,
     ) -> Incident {
         let Some(failed) = failure.failed else { return Incident::new(master, None) };
-        let began = self.outage_start(node, failed.at, replica);
+        let mut began = self.outage_start(node, failed.at, replica);
         let first = self.first_suspicion(failure, failed);
+        if let Some((last_line, Sign::LastLine)) = began
+            && let Some(earliest) = self.earliest_loss(failure, last_line)
+        {
+            began = Some((earliest, Sign::Timeout));
+        }
         let name = |host: HostId| self.servers.name(host).to_string();
         let mut incident = Incident::new(master, began);
+        // The node timeout may be shorter than assumed, so the node's last line is a limit.
+        incident.down_by =
+            began.map(|(at, _)| at.max(failed.at.saturating_sub(self.node_timeout.0)));
         incident.recap.milestones.suspected = first.map(|first| SimTime(first.at));
         incident.recap.first_to_suspect = first.map(|first| name(first.by));
         incident.recap.milestones.failed = Some(SimTime(failed.at));
@@ -48,6 +58,19 @@ impl FailureEvidence<'_> {
             }
         }
         first
+    }
+
+    /// Returns the earliest time of a failure, if that is after the node's `last_line`. A node
+    /// pings another half a timeout after its last reply, and suspects it a timeout later.
+    fn earliest_loss(&self, failure: &NodeFailure, last_line: u64) -> Option<u64> {
+        const TWO_CRON_PERIODS: Dur = Dur::ms(200);
+        let first = failure.suspected.first()?;
+        let longest = self.node_timeout.0 / 2 * 3 + TWO_CRON_PERIODS.0;
+        let earliest = first.at.checked_sub(longest)?;
+        let has_watched = self.servers.get(first.by)?.run.started.is_none_or(|at| at < earliest);
+        // The default may not be the timeout of these nodes.
+        let is_given = ![Dur::ZERO, DEFAULT_NODE_TIMEOUT].contains(&self.node_timeout);
+        (is_given && has_watched && earliest > last_line).then_some(earliest)
     }
 
     /// Returns when the node was lost, and the evidence for that time.
@@ -83,7 +106,7 @@ impl FailureEvidence<'_> {
     fn may_cause(&self, down: u64, failed: u64) -> bool {
         /// The longest plausible delay, in node timeouts. Timeouts below 15 s count as 15 s.
         const MAX_TIMEOUTS_TO_FAIL: u64 = 20;
-        let longest = self.node_timeout.max(Dur::secs(15)) * MAX_TIMEOUTS_TO_FAIL;
+        let longest = self.node_timeout.max(DEFAULT_NODE_TIMEOUT) * MAX_TIMEOUTS_TO_FAIL;
         down <= failed && elapsed(down, failed) < longest
     }
 

@@ -58,6 +58,8 @@ struct ClusterReader<'a> {
     failures: BTreeMap<NodeId, NodeFailure>,
     hosts: BTreeMap<HostId, NodeHistory>,
     voters: VotersByElection,
+    /// Each host with the nodes whose FAIL mark it has cleared, and has not set again.
+    cleared: BTreeSet<(HostId, NodeId)>,
     /// The nodes whose last cluster state is `ok`.
     reporting_ok: BTreeSet<HostId>,
     /// Times of faults that hit processes with neither a log nor a known node id.
@@ -95,6 +97,7 @@ pub(super) fn outages(
         failures: BTreeMap::new(),
         hosts: BTreeMap::new(),
         voters: voters(trace, names),
+        cleared: BTreeSet::new(),
         reporting_ok: BTreeSet::new(),
         unattributed_faults: Vec::new(),
         history: FailoverHistory::default(),
@@ -132,9 +135,21 @@ fn voters(trace: &Trace, names: &Registry) -> VotersByElection {
 }
 
 impl ClusterReader<'_> {
+    /// Returns whether the log of `sender` shows that it no longer marks `node` FAIL.
+    fn has_taken_back(&self, sender: NodeId, node: NodeId, now: u64) -> bool {
+        let sender = self.servers.names.owner(sender).and_then(|host| self.servers.get(host));
+        sender.is_some_and(|it| it.last.clock > now && self.cleared.contains(&(it.host, node)))
+    }
+
     fn process_event(&mut self, id: FactId, event: &Event) {
         let host = event.host;
         let now = event.clock;
+        // A node that wakes up reads old messages.
+        if let Fact::FailMessage { node, from } = event.fact
+            && self.has_taken_back(from, node, now)
+        {
+            return;
+        }
         let log = self.hosts.entry(host).or_default();
         match &event.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => {
@@ -160,11 +175,13 @@ impl ClusterReader<'_> {
                 }
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+                self.cleared.remove(&(host, *node));
                 log.marked_failed.insert(*node);
                 let failure = self.failures.entry(*node).or_default();
                 failure.failed.get_or_insert(Sighting { at: now, by: host });
             }
             Fact::FailCleared { node, why } => {
+                self.cleared.insert((host, *node));
                 log.marked_failed.remove(node);
                 match why {
                     FailClearReason::ReplicaReachable => {

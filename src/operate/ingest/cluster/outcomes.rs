@@ -46,11 +46,12 @@ impl ClusterReader<'_> {
             incident.option = Some(option);
             let end = old_host.and_then(|old| self.hosts.get(&old)?.down);
             // Valkey can send this command itself, once its replica has caught up.
+            let master = &incident.recap.master;
             incident.remarks =
                 if matches!(end, Some((_, Sign::Exit))) && log.time_without_master().is_none() {
-                    vec![tr!("the master handed over as it shut down", "主节点在关闭时完成了交接")]
+                    vec![tr!("{master} handed over as it shut down", "{master} 在关闭时完成了交接")]
                 } else {
-                    remarks::forced(winner, log, option, failure.failed.map(|it| it.at))
+                    remarks::forced(winner, master, log, option, failure.failed.map(|it| it.at))
                 };
         }
         log.add_milestones(&mut incident.recap.milestones);
@@ -145,7 +146,12 @@ impl ClusterReader<'_> {
             FailureEnd::Unknown if !candidates.is_empty() => incident.is_undecided = true,
             FailureEnd::Unknown => self.close_attempts(&mut incident, node),
             FailureEnd::Back => {
-                incident.remarks.push(tr!("it was back at {}", "它在 {} 恢复", time_of_day(now)));
+                incident.remarks.push(tr!(
+                    "{} was back at {}",
+                    "{} 在 {} 恢复",
+                    self.name(node),
+                    time_of_day(now)
+                ));
                 self.close_attempts(&mut incident, node);
             }
         }
@@ -168,8 +174,9 @@ impl ClusterReader<'_> {
 
     fn add_unlogged_winner(&self, incident: &mut Incident, winner: Option<HostId>) {
         incident.remarks.push(tr!(
-            "the new master left no log, so its election is known only from other nodes",
-            "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
+            "the successor of {} left no log, so its election is known only from other nodes",
+            "{} 的接替者没有留下日志，它的选举情况只能从其他节点得知",
+            incident.recap.master
         ));
         incident.recap.successor = Some(match winner {
             Some(host) => self.servers.name(host).to_string(),
@@ -182,8 +189,9 @@ impl ClusterReader<'_> {
         let tried = self.contenders(node);
         if tried.is_empty() {
             incident.remarks.push(tr!(
-                "no log shows a replica that tried to take over",
-                "日志中没有从节点尝试接替"
+                "no log shows an attempt to replace {}",
+                "日志中没有从节点尝试接替 {}",
+                incident.recap.master
             ));
         }
         for host in tried {

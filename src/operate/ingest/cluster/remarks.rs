@@ -13,24 +13,25 @@ use engine::trace::{DenyReason, Fact};
 /// FAIL.
 pub(super) fn forced(
     replica: &str,
+    master: &str,
     log: &NodeHistory,
     option: FailoverOption,
     marked: Option<u64>,
 ) -> Vec<String> {
     let mut remarks = vec![tr!(
-        "{} does not wait for the master's data, and the logs do not show how much of it {replica} \
-         lacked",
-        "{} 不等待主节点的数据，日志中看不出 {replica} 缺少多少数据",
+        "{} does not wait for the data of {master}, and the logs do not show how much of it \
+         {replica} lacked",
+        "{} 不等待 {master} 的数据，日志中看不出 {replica} 缺少多少数据",
         option.word()
     )];
     if let Some(before) = log.time_without_master().map(Dur::rounded) {
         remarks.push(tr!(
-            "{replica} had lost its master {before} before the command",
-            "命令发出前 {before}，{replica} 已与主节点断开"
+            "{replica} had lost {master} {before} before the command",
+            "命令发出前 {before}，{replica} 已与 {master} 断开"
         ));
     }
     if let Some(at) = marked.map(time_of_day) {
-        remarks.push(tr!("the master was marked FAIL at {at}", "主节点在 {at} 被标记为 FAIL"));
+        remarks.push(tr!("{master} was marked FAIL at {at}", "{master} 在 {at} 被标记为 FAIL"));
     }
     remarks
 }
@@ -62,7 +63,7 @@ pub(super) fn manual_timeout(name: &str, log: &NodeHistory) -> String {
     } else if log.offset_known.is_some() {
         tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
     } else {
-        tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
+        tr!("{name} never received its master's offset", "{name} 一直没有收到主节点的偏移量")
     }
 }
 

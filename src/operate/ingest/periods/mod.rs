@@ -15,17 +15,15 @@ use super::meanings::meaning;
 use super::outage::{Sign, time_of_day};
 use super::servers::LoggedServers;
 use super::verdict::Quote;
-use super::{LogPeriod, elapsed};
+use super::{LogPeriod, distance, elapsed};
 use engine::base::{Dur, listed, tr};
+use engine::redis::registry::Registry;
 use engine::trace::Trace;
 use spells::{Spell, SpellEnd};
 use takeovers::Takeovers;
 
 /// The time within which the news of a change reaches all logs.
 pub(super) const NEWS_TIME: Dur = Dur::secs(2);
-
-/// A shorter time of service does not interrupt an outage.
-const MIN_SERVICE: Dur = Dur::ms(100);
 
 /// What was wrong with a master. One that often causes others comes before them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -126,11 +124,9 @@ impl Period {
     }
 
     /// Says what its first line means, if that is a request to shut down.
-    pub fn meaning(&self) -> Option<String> {
-        if self.sign != Sign::Exit {
-            return None;
-        }
-        meaning(&self.first_line.as_ref()?.text)
+    pub fn meaning(&self, names: &Registry) -> Option<String> {
+        let line = self.first_line.as_ref().filter(|_| self.sign == Sign::Exit)?;
+        meaning(&line.text, &[names.host_name(line.host)], names)
     }
 
     fn incident(&self) -> Incident {
@@ -145,7 +141,7 @@ impl Period {
     }
 
     fn overlaps(&self, incident: &Incident) -> bool {
-        let (first, last) = incident.span();
+        let LogPeriod { first, last } = incident.proven_span();
         elapsed(self.to, first) <= NEWS_TIME && elapsed(last, self.from) <= NEWS_TIME
     }
 }
@@ -165,7 +161,7 @@ pub(super) struct PeriodSources<'a> {
 /// Returns all periods in chronological order.
 pub(super) fn find(sources: PeriodSources<'_>) -> Vec<Period> {
     let takeovers = Takeovers::of(sources);
-    let groups = overlapping(spells::find(sources, &takeovers), sources.servers);
+    let groups = overlapping(spells::find(sources, &takeovers), sources);
     let mut periods = takeovers.aftermaths();
     periods.extend(groups.iter().filter_map(|spells| join(spells, sources, &takeovers)));
     // Manual failovers and their news take a moment.
@@ -176,7 +172,8 @@ pub(super) fn find(sources: PeriodSources<'_>) -> Vec<Period> {
 
 /// Groups spells that are sorted by their beginnings. Outside a cluster, each master has outages of
 /// its own.
-fn overlapping(spells: Vec<Spell>, servers: LoggedServers<'_>) -> Vec<Vec<Spell>> {
+fn overlapping(spells: Vec<Spell>, sources: PeriodSources<'_>) -> Vec<Vec<Spell>> {
+    let servers = sources.servers;
     let has_cluster = servers.all().any(|server| server.cluster.is_enabled);
     let is_in_cluster = |spell: &Spell| {
         let server = spell.host.and_then(|host| servers.get(host));
@@ -185,13 +182,16 @@ fn overlapping(spells: Vec<Spell>, servers: LoggedServers<'_>) -> Vec<Vec<Spell>
     let mut done = Vec::new();
     let mut open: Vec<Vec<Spell>> = Vec::new();
     for spell in spells {
-        let is_over =
-            |group: &mut Vec<Spell>| group.iter().all(|it| it.to + MIN_SERVICE.0 < spell.from);
-        done.extend(open.extract_if(.., is_over));
+        let is_near = |other: &Spell| elapsed(other.to, spell.from) <= NEWS_TIME;
+        done.extend(open.extract_if(.., |group| !group.iter().any(is_near)));
+        let goes_on = |other: &Spell| spell.continues(other, sources.node_timeout);
         let is_related = |other: &Spell| {
             is_in_cluster(other) && is_in_cluster(&spell) || other.may_share_master(&spell)
         };
-        match open.iter_mut().find(|group| group.iter().any(is_related)) {
+        match open
+            .iter_mut()
+            .rfind(|group| group.iter().any(goes_on) && group.iter().any(is_related))
+        {
             Some(group) => group.push(spell),
             None => open.push(vec![spell]),
         }
@@ -255,7 +255,11 @@ fn earliest_start(spells: &[Spell], activity: &LogActivity) -> Option<u64> {
 }
 
 /// Gives each outage to the incident that tells how it ended, or else adds one.
-pub(super) fn add_to_incidents(periods: &[Period], incidents: &mut Vec<Incident>) {
+pub(super) fn add_to_incidents(
+    periods: &[Period],
+    incidents: &mut Vec<Incident>,
+    servers: LoggedServers<'_>,
+) {
     for period in periods.iter().filter(|it| it.lapse == Lapse::CutOff && it.end.is_some()) {
         let (name, until) = (&period.masters[0], time_of_day(period.to));
         if let Some(failover) =
@@ -269,18 +273,31 @@ pub(super) fn add_to_incidents(periods: &[Period], incidents: &mut Vec<Incident>
         }
     }
     for period in periods.iter().filter(|period| period.lapse <= Lapse::Paused) {
+        let is_of_it = |incident: &Incident| {
+            period.masters.iter().any(|name| name == servers.name_at(incident.server()))
+        };
         let tells_end = |incident: &&mut Incident| {
             let is_failover = incident.recap.successor.is_some();
             let fits = match period.end {
                 None => !incident.is_over(),
                 Some(PeriodEnd::Failover) => is_failover || incident.recap.milestones.is_manual,
-                Some(_) => incident.is_over() && !is_failover,
+                Some(_) if incident.is_over() => !is_failover,
+                // The master's own log may show a return that no sentinel has logged.
+                Some(_) => {
+                    is_of_it(incident) && elapsed(period.to, incident.last_time()) <= NEWS_TIME
+                }
             };
             fits && incident.period.is_none() && !incident.is_data_loss && period.overlaps(incident)
         };
-        match incidents.iter_mut().rfind(tells_end) {
-            Some(incident) => incident.period = Some(period.clone()),
-            None => incidents.push(period.incident()),
+        let best = incidents.iter_mut().rev().filter(tells_end).min_by_key(|incident| {
+            let is_other = period.end != Some(PeriodEnd::Failover) && !is_of_it(incident);
+            (is_other, distance(incident.last_time(), period.to))
+        });
+        if let Some(incident) = best {
+            incident.ended = incident.ended.or(period.end.map(|_| period.to));
+            incident.period = Some(period.clone());
+        } else {
+            incidents.push(period.incident());
         }
     }
     incidents.sort_by_key(Incident::first_time);

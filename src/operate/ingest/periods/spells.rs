@@ -2,7 +2,7 @@
 //! sentinels, and the other nodes of a cluster.
 
 use super::takeovers::Takeovers;
-use super::{Lapse, PeriodSources, suspicions};
+use super::{Lapse, NEWS_TIME, PeriodSources, suspicions};
 use crate::operate::ingest::link::{MAX_RETRY_TIME, Silence};
 use crate::operate::ingest::process::{Downtime, LoggedProcess, Reign};
 use crate::operate::ingest::{elapsed, incident::Incident, outage::Sign, verdict::Quote};
@@ -11,6 +11,8 @@ use engine::trace::HostId;
 
 /// Others try to reach a master every second, so they may notice its return this much later.
 pub(super) const PING_PERIOD: Dur = Dur::ms(1100);
+/// A shorter time of service does not interrupt an outage.
+const MIN_SERVICE: Dur = Dur::ms(100);
 /// A master that was replaced becomes a replica within this time after its return.
 const MAX_REJOIN_TIME: Dur = Dur::secs(30);
 
@@ -60,6 +62,21 @@ impl Spell {
             || self.host.is_some() != other.host.is_some()
             || self.sign == Sign::Fault
             || other.sign == Sign::Fault
+    }
+
+    /// Returns whether the master cannot have served between an `earlier` spell and this one.
+    pub fn continues(&self, earlier: &Spell, node_timeout: Dur) -> bool {
+        let gap = match self.lapse {
+            _ if self.sign == Sign::Fault => MIN_SERVICE,
+            // Others notice a failure only after a timeout.
+            Lapse::Silent | Lapse::ClusterDown => node_timeout.min(NEWS_TIME),
+            // This is the start that ended the silence, which is counted only up to the last ping.
+            Lapse::Stopped if self.first_line.is_none() && earlier.lapse == Lapse::Silent => {
+                PING_PERIOD
+            }
+            _ => MIN_SERVICE,
+        };
+        elapsed(earlier.to, self.from) <= gap
     }
 
     /// Ends the spell at `to`, unless it has ended before.

@@ -3,6 +3,7 @@
 use super::LoggedProcess;
 use crate::analysis::explain::gate::Gate;
 use crate::operate::ingest::link::MasterLink;
+use crate::operate::ingest::servers::LoggedServers;
 use crate::operate::ingest::sync_failure::{SyncCause, SyncFailure};
 use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
 use engine::base::tr;
@@ -19,15 +20,23 @@ impl LoggedProcess {
     }
 
     /// Returns the problem of a replica that is not in sync with its master.
-    pub fn link_problem(&self, name: &str) -> Option<LogProblem> {
+    pub fn link_problem(&self, servers: LoggedServers<'_>) -> Option<LogProblem> {
         let MasterLink::Down(line) = &self.run.link else { return None };
         if !self.run.is_replica {
             return None;
         }
+        let name = servers.name(self.host);
+        let master = servers.master_of(self).map(|host| servers.name(host));
+        let what = match master.or(self.ties.upstream.address.as_deref()) {
+            Some(master) => {
+                tr!("{name} is not in sync with {master}", "{name} 没有与 {master} 保持同步")
+            }
+            None => tr!("{name} is not in sync", "{name} 没有保持同步"),
+        };
         let rejection = self.contact.describe_rejection(name);
         Some(match &self.run.sync_failure {
-            Some(failure) => failed_sync(name, failure, rejection),
-            None => link_down(name, line, rejection),
+            Some(failure) => failed_sync(&what, failure, rejection),
+            None => link_down(&what, line, rejection),
         })
     }
 }
@@ -43,21 +52,21 @@ fn cannot_append(name: &str, line: &Quote) -> LogProblem {
 fn cannot_save(name: &str, line: &Quote) -> LogProblem {
     let text = tr!("The last snapshot of {name} failed.", "{name} 最近一次保存快照失败。");
     LogProblem::new(Harm::Doubt, text, line).because(tr!(
-        "It refuses writes with MISCONF unless stop-writes-on-bgsave-error is off.",
-        "除非关闭了 stop-writes-on-bgsave-error，否则它会以 MISCONF 拒绝写入。"
+        "{name} refuses writes with MISCONF unless stop-writes-on-bgsave-error is off.",
+        "除非关闭了 stop-writes-on-bgsave-error，否则 {name} 会以 MISCONF 拒绝写入。"
     ))
 }
 
-fn failed_sync(name: &str, failure: &SyncFailure, rejection: Option<String>) -> LogProblem {
+fn failed_sync(what: &str, failure: &SyncFailure, rejection: Option<String>) -> LogProblem {
     let why = failure.cause.clause();
-    let text = tr!("{name} is not in sync, because {why}.", "{name} 没有保持同步，因为{why}。");
+    let text = tr!("{what}, because {why}.", "{what}，因为{why}。");
     let refuses_writes = failure.cause == SyncCause::MasterCannotSave;
     let harm = if refuses_writes { Harm::Doubt } else { Harm::Replica };
     failure.problem(harm, text, rejection)
 }
 
-fn link_down(name: &str, line: &Quote, rejection: Option<String>) -> LogProblem {
-    let text = tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
+fn link_down(what: &str, line: &Quote, rejection: Option<String>) -> LogProblem {
+    let text = tr!("{what}.", "{what}。");
     let mut problem = LogProblem::new(Harm::Replica, text, line);
     problem.details.extend(rejection);
     problem

@@ -181,7 +181,7 @@ impl<'a> ClusterJudge<'a> {
         for node in self.servers.all().filter(|node| node.cluster.has_no_slots) {
             if let Some(problem) = self.nodes.absence(node.host) {
                 self.verdict.problems.push(problem);
-            } else if let Some(problem) = node.link_problem(self.servers.name(node.host)) {
+            } else if let Some(problem) = node.link_problem(self.servers) {
                 self.verdict.problems.push(problem);
             } else if let Some(problem) = self.without_working_master(node) {
                 self.verdict.problems.push(problem);

@@ -4,7 +4,7 @@ use super::group::LoggedGroup;
 use crate::analysis::explain::gate::Gate;
 use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
 use crate::operate::ingest::{incident::Incident, outage::Sign, servers::LoggedServers};
-use engine::base::tr;
+use engine::base::{listed, tr};
 use engine::trace::HostId;
 
 pub(super) struct ReplicationCircle<'a> {
@@ -52,8 +52,14 @@ impl<'a> ReplicationCircle<'a> {
         }
     }
 
-    pub fn problem(&self) -> LogProblem {
-        let text = describe_circle(self.group, self.links.len());
+    pub fn problem(&self, servers: LoggedServers<'_>) -> LogProblem {
+        let text = if let [OrderedLink { master, by, .. }] = self.links[..] {
+            let by = servers.name(by);
+            tr!("{by} has told {master} to replicate itself.", "{by} 让 {master} 去复制它自己。")
+        } else {
+            let who = listed(&Vec::from_iter(self.links.iter().map(|link| link.replica)));
+            tr!("{who} were told to follow each other.", "{who} 被要求互相跟随。")
+        };
         LogProblem::new(Harm::Outage, text, self.last_order).at(self.gate)
     }
 }
@@ -65,21 +71,6 @@ impl OrderedLink<'_> {
         tr!(
             "{replica} follows {master}, which {by} considers the master",
             "{replica} 在复制 {master}，因为 {by} 认为后者是主节点"
-        )
-    }
-}
-
-/// Says that this many servers of a group were told to replicate in a circle.
-fn describe_circle(name: &str, servers: usize) -> String {
-    if servers == 1 {
-        tr!(
-            "A sentinel has told the master of {name} to replicate itself.",
-            "有哨兵让 {name} 的主节点去复制它自己。"
-        )
-    } else {
-        tr!(
-            "The sentinels have told servers of {name} to follow each other.",
-            "哨兵让 {name} 的服务器互相跟随。"
         )
     }
 }

@@ -55,14 +55,17 @@ impl GroupOutage {
     }
 
     fn remarks(&self, names: &Registry) -> Vec<String> {
+        let master = &self.master.address;
         match &self.outcome {
             OutageOutcome::Replaced(new) => describe_replacement(new, self.milestones.promoted),
-            OutageOutcome::Aborted(failed) => describe_attempts(failed, names),
-            OutageOutcome::Returned { back, had_quorum: true, .. } => vec![describe_return(*back)],
+            OutageOutcome::Aborted(failed) => describe_attempts(master, failed, names),
+            OutageOutcome::Returned { back, had_quorum: true, .. } => {
+                vec![describe_return(master, *back)]
+            }
             OutageOutcome::Returned { back, had_quorum: false, .. } => {
                 vec![
                     tr!("no line shows a quorum", "没有哪行日志表明达到了 quorum"),
-                    describe_return(*back),
+                    describe_return(master, *back),
                 ]
             }
             OutageOutcome::Unfinished => {
@@ -90,17 +93,17 @@ fn describe_replacement(new: &LoggedReplacement, promoted: Option<SimTime>) -> V
     )]
 }
 
-fn describe_return(back: MasterReturn) -> String {
+fn describe_return(master: &str, back: MasterReturn) -> String {
     let at = time_of_day(back.at);
     if back.has_restarted {
-        tr!("it was back at {at}, after a restart", "它重启后在 {at} 恢复")
+        tr!("{master} was back at {at}, after a restart", "{master} 重启后在 {at} 恢复")
     } else {
-        tr!("it was back at {at}", "它在 {at} 恢复")
+        tr!("{master} was back at {at}", "{master} 在 {at} 恢复")
     }
 }
 
 /// Says how many attempts failed, each reason once, and when the next attempt is due.
-fn describe_attempts(failed: &FailedAttempts, names: &Registry) -> Vec<String> {
+fn describe_attempts(master: &str, failed: &FailedAttempts, names: &Registry) -> Vec<String> {
     let mut remarks = Vec::new();
     let count = failed.aborts().count();
     if count > 1 {
@@ -108,7 +111,7 @@ fn describe_attempts(failed: &FailedAttempts, names: &Registry) -> Vec<String> {
     }
     for event in &failed.events {
         match event {
-            OutageEvent::Return(back) => remarks.push(describe_return(*back)),
+            OutageEvent::Return(back) => remarks.push(describe_return(master, *back)),
             OutageEvent::Abort(abort) => {
                 let why = describe_abort(abort, names);
                 if !remarks.contains(&why) {

@@ -34,7 +34,7 @@ impl SentinelReader<'_> {
             let mut open = self.unfinished(group);
             if let Some(circle) = ReplicationCircle::find(name, group, self.servers) {
                 open.push(circle.incident(self.servers, end));
-                verdict.problems.insert(0, circle.problem());
+                verdict.problems.insert(0, circle.problem(self.servers));
             } else if open.is_empty() {
                 open.extend(self.untried_outage(name, group, end));
             }
