@@ -4,6 +4,7 @@
 mod formats;
 mod large;
 mod lists;
+mod redis_cli;
 mod replies;
 mod round_trip;
 mod speed;

@@ -72,6 +72,7 @@ fn keys_that_resemble_replies_are_counted() {
         ("user:1\n[12]\nuser:2\n", 3),
         ("key-count\ncpu-usec\n", 2),
         ("[1]:a\n{user}:1\n{\"id\":1}\n{\"id\":2}\n", 4),
+        ("\"a\" 1\n\"a\" 2\n\"a\" 3\n", 3),
         ("a => b\nERROR:count\n", 2),
     ] {
         let out = with_input(&["--keys", "-", "--json"], list.as_bytes());

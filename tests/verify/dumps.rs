@@ -17,13 +17,13 @@ const COMMANDS: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/slot/dumps/commands.txt");
 
 /// A server that listens only on a socket in its folder.
-struct Server {
+pub(crate) struct Server {
     process: Child,
-    home: TempDir,
+    pub home: TempDir,
 }
 
 impl Server {
-    fn start(series: &str) -> Server {
+    pub fn start(series: &str) -> Server {
         let home = tempfile::tempdir().expect("a folder");
         let mut command = Command::new(server_of(series).path);
         command.args(["--port", "0", "--unixsocket", "socket"]).current_dir(&home);

@@ -4,7 +4,7 @@
 mod command;
 pub(crate) mod differential;
 #[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
-mod dumps;
+pub(crate) mod dumps;
 mod hunt;
 #[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
 mod preload;

@@ -2,7 +2,7 @@
 //! INFO, SLOTS, SHARDS and LINKS.
 //!
 //! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes
-//! through `paste` first. Start with [`parse_nodes`], then [`parse_cli`] and [`parse_shards`].
+//! through `paste` first. Start with [`parse_nodes`], then [`Tokens`] and [`parse_shards`].
 
 mod address;
 mod check;
@@ -11,6 +11,7 @@ mod info;
 mod nodes;
 pub mod paste;
 mod replies;
+mod tokens;
 
 pub use address::{Address, is_loopback};
 pub use check::{is_check, parse_check};
@@ -21,6 +22,7 @@ pub use replies::{
     Endpoint, LinkRow, ReplyError, Shard, ShardNode, SlotsRow, parse_links, parse_shards,
     parse_slots,
 };
+pub use tokens::{Form, ListKind, Token, Tokens, unquote};
 
 use std::fmt;
 
@@ -29,7 +31,7 @@ use crate::base::lookalike;
 use crate::base::wording::too_large;
 use crate::base::{Bilingual, Error, error, tr};
 
-/// Maximum input size in bytes for every parser in this module.
+/// Maximum input size in bytes for the parsers of nodes and INFO.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
 
 /// Maximum number of input lines.
@@ -183,11 +185,7 @@ mod tests {
             b"\xff".to_vec(),
         ] {
             assert_eq!(parse_nodes(&text).unwrap_err().len(), 1);
-            assert!(
-                parse_info(&text).is_err()
-                    && parse_cli(&text).is_err()
-                    && parse_cluster_info(&text).is_err()
-            );
+            assert!(parse_info(&text).is_err() && parse_cluster_info(&text).is_err());
         }
     }
 }

@@ -343,7 +343,7 @@ mod tests {
                 let (title, body) = section.split_once('\n').unwrap();
                 let body = body.trim_end_matches('\n');
                 let cli = || {
-                    let value = parse_cli(body).unwrap_or_else(|e| panic!("{title}: {e}"));
+                    let value = parse_cli(body).expect(title);
                     assert_eq!(value.to_string(), body, "{title}");
                     value
                 };

@@ -7,8 +7,8 @@ use super::reply::is_resp;
 use super::source::KeyList;
 use super::terminal::TerminalStyle;
 use super::{
-    InputError, KeyCounts, Reading, bigkeys, decorated, quoted, rdb, resp, slot_stats, terminal,
-    wrong_file,
+    InputError, KeyCounts, Reading, array, bigkeys, decorated, rdb, resp, scan, session,
+    slot_stats, terminal, wrong_file,
 };
 use engine::base::{listed, tr};
 
@@ -40,7 +40,8 @@ impl ListFormat {
             return ListFormat::Resp;
         }
         let has_header = is_table(list);
-        if !has_header && quoted::is_array(sample, list.extent) {
+        let has_pages = scan::has_pages_in_rows(sample, list.extent);
+        if has_pages || (!has_header && array::is_array(sample, list.extent)) {
             return ListFormat::Array;
         }
         match (terminal::detect_terminal_output(sample, list.extent), expected) {
@@ -94,9 +95,11 @@ pub fn count(
     if slot_stats::is_reply(&list.start) {
         return slot_stats::read(list.into_reader(), reading);
     }
+    let knows_commands = session::keep_only_keys(&mut list)?;
     let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
     let array_line = list.start.split(|&b| b == b'\n').position(has_array);
-    if array_line.is_some() && list.is_pasted() {
+    let has_cells = array_line.is_some() || memchr::memmem::find(&list.start, b"\",\"").is_some();
+    if has_cells && list.is_pasted() {
         list.strip_paste_noise();
     }
     let format = ListFormat::detect(&list, expected);
@@ -108,10 +111,7 @@ pub fn count(
         mistake = wrong_file::other_reply(&list.start);
     }
     if let Some(what) = mistake {
-        return Err(InputError::Other(tr!(
-            "{what}; --raw treats each line as a key",
-            "{what}；--raw 会把每一行当作一个键"
-        )));
+        return Err(wrong_file::refusal(what));
     }
     if format == ListFormat::Lines || (format == ListFormat::Table && list.is_pasted()) {
         list.strip_paste_noise();
@@ -127,10 +127,20 @@ pub fn count(
     let mut counted = match format {
         ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader(), reading)?,
         ListFormat::Resp => resp::count(list.into_reader(), reading)?,
-        ListFormat::Array => quoted::count_array(list.into_reader(), reading)?,
+        ListFormat::Array => {
+            let rows_have_cursors = scan::has_pages_in_rows(&list.start, list.extent);
+            array::count_array(list.into_reader(), rows_have_cursors, reading)?
+        }
         ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), reading)?,
         ListFormat::Table => count_csv(list.into_text(), reading)?,
-        ListFormat::Lines => count_lines(list, &mut notes, reading)?,
+        ListFormat::Lines if knows_commands => count_lines(list, &mut notes, reading)?,
+        ListFormat::Lines => match scan::detect_pages(&scan::lines(&list.start), list.extent) {
+            Some(pages) => scan::count_pages(list, pages, reading)?,
+            None => {
+                notes.extend(scan::cursor_note(&scan::lines(&list.start)));
+                count_lines(list, &mut notes, reading)?
+            }
+        },
     };
     counted.notes.splice(..0, notes);
     Ok(counted)

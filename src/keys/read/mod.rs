@@ -1,8 +1,9 @@
 //! Reads lists of keys in many formats.
 //!
-//! `source` opens a list, and `format` detects what it is. `delimited`, `csv`, `resp`, `terminal`,
-//! `bigkeys`, `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
-//! `slot_stats` reads the figures of slots instead, and `wrong_file` refuses all other replies.
+//! `source` opens a list, `session` removes the replies to other commands, and `format` detects
+//! what is left. `delimited`, `csv`, `resp`, `terminal`, `array`, `scan`, `bigkeys` and `rdb` each
+//! count the keys of one format into [`KeyCounts`]. `slot_stats` reads the figures of slots
+//! instead, and `wrong_file` refuses all other replies.
 
 use std::io;
 use std::num::NonZeroUsize;
@@ -12,6 +13,7 @@ pub(crate) use counts::KeyCounts;
 use engine::base::tr;
 pub(crate) use feed::KeyFeed;
 
+mod array;
 mod batches;
 mod bigkeys;
 mod blocks;
@@ -23,10 +25,11 @@ pub(crate) mod delimited;
 mod feed;
 pub(crate) mod format;
 mod long_key;
-mod quoted;
 pub mod rdb;
 mod reply;
 pub(crate) mod resp;
+mod scan;
+mod session;
 pub(crate) mod slot_stats;
 pub(crate) mod source;
 mod terminal;

@@ -1,34 +1,50 @@
 //! Splits a reply into its values, in whichever form redis-cli or the server has printed it. This
 //! is good enough to tell what a reply is, but keys need the exact readers.
 
-use super::terminal::strip_item_number;
+use super::array::MAX_TABLE_WIDTH;
+use engine::redis_output::{Form, ListKind, Token, Tokens};
 
 /// One value of a reply.
-#[derive(Clone, Copy)]
-pub(super) struct Item<'a> {
-    pub text: &'a str,
+pub(super) struct Item {
+    pub text: String,
     /// Whether the form shows that it is no string, and so no key.
     pub is_typed: bool,
 }
 
-impl Item<'_> {
-    fn string(text: &str) -> Item<'_> {
-        Item { text, is_typed: false }
-    }
-
-    fn typed(text: &str) -> Item<'_> {
-        Item { text, is_typed: true }
-    }
-}
-
-pub(super) fn items(text: &str) -> Vec<Item<'_>> {
+pub(super) fn items(text: &str) -> Vec<Item> {
     if is_resp(text.as_bytes()) {
-        return text.lines().filter_map(resp_item).collect();
+        let values = text.lines().filter_map(resp_value);
+        return values.map(|text| Item { text: text.into(), is_typed: false }).collect();
     }
     if text.lines().all(|line| line.is_empty() || is_json_or_csv(line)) {
-        return text.lines().flat_map(cells).collect();
+        return items_in(text, Form::Cells);
     }
-    text.lines().flat_map(|line| line.split(" => ")).map(terminal_item).collect()
+    let mut items = Vec::new();
+    for line in text.lines() {
+        let values = items_in(line, Form::Lines);
+        if values.len() == 1 || line.contains(" => ") {
+            items.extend(values);
+        } else {
+            items.push(Item { text: line.trim().into(), is_typed: false });
+        }
+    }
+    items
+}
+
+fn items_in(text: &str, form: Form) -> Vec<Item> {
+    let mut items = Vec::new();
+    let mut is_field_name = false;
+    for token in Tokens::new(text.as_bytes(), form) {
+        let is_typed = match token {
+            Token::Unclosed(_) if form == Form::Cells => continue,
+            Token::Quoted(_) => is_field_name,
+            Token::Typed(_) => true,
+            _ => form == Form::Cells,
+        };
+        is_field_name = matches!(token, Token::Index { kind: ListKind::Map, .. });
+        items.extend(token.text().map(|text| Item { text, is_typed }));
+    }
+    items
 }
 
 /// Returns whether the sample begins with a RESP array, set, map or string.
@@ -53,64 +69,24 @@ pub(super) fn is_resp(sample: &[u8]) -> bool {
 }
 
 /// Numbers are not marked, because the reader of RESP knows in which replies they may stand.
-fn resp_item(line: &str) -> Option<Item<'_>> {
-    let Some((kind, rest)) = line.split_at_checked(1) else { return Some(Item::string(line)) };
-    match kind {
-        "*" | "~" | "%" | "$" if is_number(rest) => None,
-        ":" | "+" => Some(Item::string(rest)),
-        _ => Some(Item::string(line)),
+fn resp_value(line: &str) -> Option<&str> {
+    match line.split_at_checked(1) {
+        Some(("*" | "~" | "%" | "$", length)) if is_number(length) => None,
+        Some((":" | "+", value)) => Some(value),
+        _ => Some(line),
     }
 }
 
-/// Returns whether a line is a whole reply from `redis-cli --json` or `--csv`, or its start. A row
-/// of a table has at most three cells, unless it has a header.
+/// Returns whether a line is a whole reply from `redis-cli --json` or `--csv`, or its start.
 fn is_json_or_csv(line: &str) -> bool {
-    const MAX_TABLE_WIDTH: usize = 3;
     if line.starts_with(['[', '{']) {
         let parsed = serde_json::from_str::<serde::de::IgnoredAny>(line);
         return line.len() > 1 && parsed.map_or_else(|error| error.is_eof(), |_| true);
     }
-    let is_cell = |cell: &Item<'_>| !cell.is_typed || is_number(cell.text) || cell.text == "NULL";
-    let cells = cells(line);
+    let is_cell = |cell: &Item| !cell.is_typed || is_number(&cell.text) || cell.text == "NULL";
+    let cells = items_in(line, Form::Cells);
     let has_string = cells.iter().any(|cell| !cell.is_typed);
     cells.len() > MAX_TABLE_WIDTH && has_string && cells.iter().all(is_cell)
-}
-
-/// Splits a line at the punctuation outside its quotes.
-fn cells(mut line: &str) -> Vec<Item<'_>> {
-    const PUNCTUATION: [char; 7] = ['[', ']', '{', '}', ',', ':', ' '];
-    let mut cells = Vec::new();
-    loop {
-        line = line.trim_start_matches(PUNCTUATION);
-        if let Some(inside) = line.strip_prefix('"') {
-            let Some(end) = super::quoted::end_of_string(inside.as_bytes()) else { return cells };
-            cells.push(Item::string(&inside[..end - 1]));
-            line = &inside[end..];
-        } else if line.is_empty() {
-            return cells;
-        } else {
-            let (bare, rest) = line.split_at(line.find(PUNCTUATION).unwrap_or(line.len()));
-            cells.push(Item::typed(bare));
-            line = rest;
-        }
-    }
-}
-
-fn terminal_item(line: &str) -> Item<'_> {
-    let mut rest = line.trim();
-    while let Some((_, after)) = strip_item_number(rest.as_bytes()) {
-        rest = &rest[rest.len() - after.len()..];
-    }
-    if let Some((number, name)) = rest.split_once("# \"")
-        && is_number(number)
-    {
-        // The name of a field in a map.
-        return Item::typed(name.trim_end_matches('"'));
-    }
-    if let Some(value) = rest.strip_prefix("(integer) ").or(rest.strip_prefix("(double) ")) {
-        return Item::typed(value);
-    }
-    Item::string(rest.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(rest))
 }
 
 /// Also true for versions and addresses.

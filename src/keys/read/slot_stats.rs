@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use super::reply::items;
+use super::reply::{Item, items};
 use super::{InputError, KeyCounts, Reading};
 use crate::keys::unit::Unit;
 use crate::slot::{Load, SLOTS, SlotSet, Tally};
@@ -89,7 +89,8 @@ impl SlotStats {
 
 pub(super) fn is_reply(sample: &[u8]) -> bool {
     let text = String::from_utf8_lossy(sample);
-    text.contains(KEY_COUNT) && words(&text).windows(3).any(|it| slot_at_start(it).is_some())
+    text.contains(KEY_COUNT)
+        && words(&items(&text)).windows(3).any(|it| slot_at_start(it).is_some())
 }
 
 pub(super) fn read(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
@@ -104,15 +105,15 @@ pub(super) fn read(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, 
     if input.take(MAX_REPLY_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_REPLY_BYTES {
         return Err(InputError::Other(too_large(MAX_REPLY_BYTES)));
     }
-    let slot_stats = parse(&words(&String::from_utf8_lossy(&bytes)))?;
+    let slot_stats = parse(&words(&items(&String::from_utf8_lossy(&bytes))))?;
     Ok(KeyCounts { slot_stats, ..KeyCounts::default() })
 }
 
 /// Without a terminal, RESP3 has a field and its value in one line.
-fn words(text: &str) -> Vec<&str> {
+fn words(items: &[Item]) -> Vec<&str> {
     let is_noise =
         |c: char| c.is_whitespace() || matches!(c, '[' | ']' | '{' | '}' | ',' | ':' | '"');
-    let words = items(text).into_iter().flat_map(|item| item.text.split(is_noise));
+    let words = items.iter().flat_map(|item| item.text.split(is_noise));
     words.filter(|word| !word.is_empty()).collect()
 }
 

@@ -10,6 +10,7 @@ use crate::support::files::{
     decode_stream, nul_error, open_input, path_error, table::SAMPLE_BYTES,
 };
 use engine::base::{Error, error, tr};
+use engine::redis_output::MAX_TEXT_BYTES;
 use engine::redis_output::paste::{clean_verbatim, is_shell_noise};
 
 pub type Input = Box<dyn Read + Send>;
@@ -82,6 +83,16 @@ impl<'a> KeyList<'a> {
         let is_crlf =
             ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');
         if is_crlf { Delimiter::CrLf } else { Delimiter::Line }
+    }
+
+    /// Extends the sample to the whole list, if that is no longer than a paste may be.
+    pub fn extend_sample(&mut self) -> io::Result<()> {
+        if self.rest.by_ref().take(MAX_TEXT_BYTES as u64).read_to_end(&mut self.start)?
+            < MAX_TEXT_BYTES
+        {
+            self.extent = SampleExtent::Whole;
+        }
+        Ok(())
     }
 
     /// Converts CR line endings to LF if the list contains no LF. Only works if the whole list is

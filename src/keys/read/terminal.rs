@@ -4,39 +4,27 @@ use std::borrow::Cow;
 use std::io::{BufRead, BufReader, Read};
 
 use super::delimited::{Delimiter, count_delimited};
-use super::quoted::unquote;
+use super::scan::ListStart;
 use super::source::SampleExtent;
 use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use engine::base::tr;
 use engine::redis_output::paste::is_shell_noise;
+use engine::redis_output::{Form, ListKind, Token, Tokens};
+use engine::resp::Value;
 
 /// Maximum length of a line in bytes. Longer lines are not treated as terminal output.
 pub(super) const MAX_LINE_BYTES: u64 = 16 << 20;
 
-/// A line of the input, interpreted as terminal output of redis-cli.
-enum TerminalLine<'a> {
-    Key {
-        key: Cow<'a, [u8]>,
-        /// Position of the item in the outermost list.
-        number: u32,
-        /// Number of nested lists that contain the key.
-        depth: u32,
-    },
-    /// A line without a key, such as an empty list or the text around a list.
-    Nothing { number: u32 },
-    /// Not terminal output.
-    Other,
-}
-
-impl TerminalLine<'_> {
-    /// Returns whether it begins a list that is the second item of another, as in SCAN's reply.
-    fn follows_cursor(&self) -> bool {
-        match self {
-            TerminalLine::Key { number, depth, .. } => *number == 2 && *depth > 1,
-            TerminalLine::Nothing { number } => *number == 2,
-            TerminalLine::Other => false,
-        }
-    }
+/// A line of terminal output.
+#[derive(Default)]
+struct TerminalLine<'a> {
+    key: Option<Cow<'a, [u8]>>,
+    /// Whether the line has the number of an item, or is an empty list.
+    is_in_list: bool,
+    /// The position of the item in the outermost list that the line numbers.
+    number: usize,
+    /// Whether that item is a list itself.
+    is_nested: bool,
 }
 
 /// How terminal output shows its keys.
@@ -53,14 +41,11 @@ pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<Ter
     };
     let mut style = None;
     for line in sample[..end].split(|&b| b == b'\n') {
-        match parse_line(line) {
-            TerminalLine::Key { depth: 0, .. } => style = style.or(Some(TerminalStyle::OnlyQuoted)),
-            TerminalLine::Key { .. } => style = Some(TerminalStyle::Numbered),
-            TerminalLine::Nothing { .. } if is_empty_list(line.trim_ascii()) => {
-                style = Some(TerminalStyle::Numbered);
-            }
-            TerminalLine::Nothing { .. } => {}
-            TerminalLine::Other => return None,
+        let line = parse_line(line)?;
+        if line.is_in_list {
+            style = Some(TerminalStyle::Numbered);
+        } else if line.key.is_some() {
+            style = style.or(Some(TerminalStyle::OnlyQuoted));
         }
     }
     style
@@ -74,7 +59,8 @@ pub fn count_terminal_output(
     reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut parsed = TerminalCounter { counted: reading.empty_counts(), held_number: None };
+    let mut parsed = reading.empty_counts();
+    let mut start = ListStart::default();
     let mut as_is = KeyCounts::default();
     let mut line = Vec::new();
     for number in 1_u64.. {
@@ -84,22 +70,28 @@ pub fn count_terminal_output(
         }
         let text = line.strip_suffix(b"\n").unwrap_or(&line);
         let is_too_long = line.len() as u64 == MAX_LINE_BYTES;
-        let item = if is_too_long { TerminalLine::Other } else { parse_line(text) };
-        if matches!(item, TerminalLine::Other) {
+        let Some(item) = parse_line(text).filter(|_| !is_too_long) else {
+            start.release(&mut parsed);
             let rest = line.as_slice().chain(input);
-            let mut counted = if reading.wants_keys() { parsed.finish() } else { as_is };
+            let mut counted = if reading.wants_keys() { with_note(parsed) } else { as_is };
             counted.merge(count_delimited(rest, Delimiter::Line, reading)?);
             counted.notes.push(plain_list_note(number, reading));
             return Ok(counted);
+        };
+        if item.number == 2 && item.is_nested {
+            start.drop_cursor();
         }
-        parsed.add(item);
+        if let Some(key) = &item.key {
+            start.add(key, item.number == 1 && !item.is_nested, &mut parsed);
+        }
         if text.is_empty() {
             as_is.empty_lines += 1;
         } else {
             as_is.add_key(text);
         }
     }
-    Ok(parsed.finish())
+    start.release(&mut parsed);
+    Ok(with_note(parsed))
 }
 
 /// `number` is that of the first line that is not terminal output.
@@ -118,75 +110,44 @@ fn plain_list_note(number: u64, reading: Reading<'_>) -> String {
     )
 }
 
-struct TerminalCounter {
-    counted: KeyCounts,
-    /// A number that begins a list. If the second item is a list, it is SCAN's cursor, not a key.
-    held_number: Option<Vec<u8>>,
+fn with_note(mut counted: KeyCounts) -> KeyCounts {
+    counted.notes.push(tr!(
+        "read as terminal output of redis-cli, without quotes and numbers; --raw treats each \
+         line as a key",
+        "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
+    ));
+    counted
 }
 
-impl TerminalCounter {
-    fn add(&mut self, line: TerminalLine<'_>) {
-        if let Some(key) = self.held_number.take()
-            && !line.follows_cursor()
-        {
-            self.counted.add_key(&key);
+/// Returns `None` if the line is neither terminal output nor text that is pasted with it.
+fn parse_line(line: &[u8]) -> Option<TerminalLine<'_>> {
+    let mut text = line.trim_ascii();
+    while let Some(quoted) = text.strip_prefix(b"> ") {
+        text = quoted.trim_ascii_start();
+    }
+    let mut line = TerminalLine::default();
+    for token in Tokens::new(text, Form::Lines) {
+        match token {
+            Token::Quoted(key) if line.key.is_none() => line.key = Some(key),
+            Token::Index { number, kind: ListKind::Array | ListKind::Set, .. }
+                if line.key.is_none() =>
+            {
+                line.is_nested = line.is_in_list;
+                line.is_in_list = true;
+                if !line.is_nested {
+                    line.number = number;
+                }
+            }
+            Token::Typed(Value::Array(_) | Value::Set(_) | Value::Nil) if line.key.is_none() => {
+                line.is_nested = true;
+                line.is_in_list = true;
+            }
+            _ => {
+                let is_noise = text == b"```" || str::from_utf8(text).is_ok_and(is_shell_noise);
+                return is_noise.then(TerminalLine::default);
+            }
         }
-        let TerminalLine::Key { key, number, depth } = line else { return };
-        if number == 1 && depth == 1 && key.iter().all(u8::is_ascii_digit) {
-            self.held_number = Some(key.into_owned());
-        } else {
-            self.counted.add_key(&key);
-        }
     }
-
-    fn finish(mut self) -> KeyCounts {
-        if let Some(key) = &self.held_number {
-            self.counted.add_key(key);
-        }
-        self.counted.notes.push(tr!(
-            "read as terminal output of redis-cli, without quotes and numbers; --raw treats each \
-             line as a key",
-            "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
-        ));
-        self.counted
-    }
-}
-
-fn parse_line(line: &[u8]) -> TerminalLine<'_> {
-    let mut rest = line.trim_ascii();
-    while let Some(quoted) = rest.strip_prefix(b"> ") {
-        rest = quoted.trim_ascii_start();
-    }
-    let mut number = 0;
-    let mut depth = 0;
-    while let Some((n, after)) = strip_item_number(rest) {
-        if depth == 0 {
-            number = n;
-        }
-        depth += 1;
-        rest = after;
-    }
-    if let Some(key) = unquote(rest) {
-        return TerminalLine::Key { key, number, depth };
-    }
-    let empty = is_empty_list(rest) || rest == b"```";
-    let is_noise = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_shell_noise);
-    if rest.is_empty() || empty || is_noise() {
-        TerminalLine::Nothing { number }
-    } else {
-        TerminalLine::Other
-    }
-}
-
-fn is_empty_list(text: &[u8]) -> bool {
-    matches!(text, b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)")
-}
-
-/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
-/// remaining text.
-pub(super) fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
-    let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
-    let after =
-        text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
-    Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
+    // A number without an item is not from redis-cli.
+    (line.key.is_some() || line.is_nested || !line.is_in_list).then_some(line)
 }

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::cluster_info;
 use super::reply::{Item, is_number, items};
+use super::{InputError, cluster_info};
 use crate::keys::display_key;
 use engine::base::tr;
 use engine::params::directive;
@@ -14,7 +14,7 @@ const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 /// The number of lines that decide whether a text is other output of Redis.
 const SAMPLE_LINES: usize = 100;
 /// How redis-cli begins a line that reports an error.
-const ERROR_STARTS: [&str; 15] = [
+const ERROR_STARTS: [&str; 17] = [
     "(error) ",
     "AUTH failed: ",
     "CLUSTERDOWN ",
@@ -22,11 +22,13 @@ const ERROR_STARTS: [&str; 15] = [
     "DENIED ",
     "ERR ",
     "ERROR,\"",
+    "Error: ERR ",
     "LOADING ",
     "MASTERDOWN ",
     "MOVED ",
     "NOAUTH ",
     "NOPERM ",
+    "Unrecognized option or ",
     "WRONGPASS ",
     "WRONGTYPE ",
     "error:\"",
@@ -71,13 +73,13 @@ pub(super) fn other_reply(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let items = items(&text);
     // With --csv and --json, a text of many lines is one string.
-    if let [only] = items[..]
-        && let Some(kind) = output_kind(&only.text.replace(r"\r\n", "\n").replace(r"\n", "\n"))
+    if let [only] = &items[..]
+        && let Some(kind) = output_kind(&only.text)
     {
         return Some(not_keys(&kind.to_string()));
     }
     // These kinds are recognised by their words, which a key could contain too.
-    if items.iter().filter(|item| is_number(item.text)).count() > 1
+    if items.iter().filter(|item| is_number(&item.text)).count() > 1
         && let Some(kind @ (Kind::ClusterSlots | Kind::ClusterShards | Kind::ClusterLinks)) =
             kind(&text)
     {
@@ -100,7 +102,14 @@ pub(super) fn other_reply(sample: &[u8]) -> Option<String> {
     Some(not_keys(&tr!("a reply with {sign}", "含有{sign}的响应")))
 }
 
-fn not_keys(what: &str) -> String {
+pub(super) fn refusal(what: String) -> InputError {
+    InputError::Other(tr!(
+        "{what}; --raw treats each line as a key",
+        "{what}；--raw 会把每一行当作一个键"
+    ))
+}
+
+pub(super) fn not_keys(what: &str) -> String {
     tr!(
         "this is {what}, not a list of keys: `redis-cli --scan` lists them",
         "这是{what}，不是键的列表：可以用 `redis-cli --scan` 列出键"
@@ -127,7 +136,7 @@ fn output_kind(text: &str) -> Option<Kind> {
 }
 
 /// Returns whether every other item is a word, and many of those between are numbers or switches.
-fn has_names_and_values(items: &[Item<'_>]) -> bool {
+fn has_names_and_values(items: &[Item]) -> bool {
     const MIN_PAIRS: usize = 4;
     const MAX_PAIRS_OF_SHORT_REPLY: usize = 32;
     let (mut pairs, _) = items.as_chunks::<2>();
@@ -136,30 +145,33 @@ fn has_names_and_values(items: &[Item<'_>]) -> bool {
         pairs = &pairs[..pairs.len().min(2 * MIN_PAIRS)];
     }
     let is_value = |text: &str| is_number(text) || matches!(text, "yes" | "no");
-    let values = pairs.iter().filter(|[_, value]| is_value(value.text)).count();
-    let are_settings = pairs.iter().all(|[name, _]| directive(name.text).is_some());
-    let are_words = pairs.len() >= MIN_PAIRS && pairs.iter().all(|[name, _]| is_word(name.text));
+    let values = pairs.iter().filter(|[_, value]| is_value(&value.text)).count();
+    let are_settings = pairs.iter().all(|[name, _]| directive(&name.text).is_some());
+    let are_words = pairs.len() >= MIN_PAIRS && pairs.iter().all(|[name, _]| is_word(&name.text));
     (are_settings || are_words) && values > 0 && values * 3 >= pairs.len()
 }
 
 /// Returns whether most items are like the lines of CLIENT LIST.
-fn has_assignments(items: &[Item<'_>]) -> bool {
+fn has_assignments(items: &[Item]) -> bool {
     const MIN_FIELDS: usize = 8;
     let is_field = |word: &&str| word.split_once('=').is_some_and(|(name, _)| is_word(name));
-    let has_fields = |item: &&Item<'_>| item.text.split(' ').filter(is_field).count() >= MIN_FIELDS;
+    let has_fields = |item: &&Item| item.text.split(' ').filter(is_field).count() >= MIN_FIELDS;
     items.iter().any(|item| has_fields(&item))
         && items.iter().filter(has_fields).count() * 2 >= items.len()
 }
 
 /// A database has each key once, but a reply of several records repeats their fields and values.
-fn repeats_words(items: &[Item<'_>]) -> bool {
+fn repeats_words(items: &[Item]) -> bool {
     const MIN_REPEATS: usize = 2;
     const MIN_PERCENT: usize = 10;
     let mut seen = BTreeSet::new();
-    let plain = items.iter().map(|item| item.text).filter(|text| is_word(text) || is_number(text));
-    let repeats = plain.filter(|text| !seen.insert(*text)).count();
+    let plain =
+        items.iter().map(|item| item.text.as_str()).filter(|text| is_word(text) || is_number(text));
+    // Each scan ends with the cursor 0.
+    let is_scan = items.first().is_some_and(|first| !first.is_typed && is_number(&first.text));
+    let repeats = plain.filter(|text| !seen.insert(*text) && !(is_scan && *text == "0")).count();
     let has_both =
-        seen.iter().any(|text| is_number(text)) && !items.iter().all(|it| is_number(it.text));
+        seen.iter().any(|text| is_number(text)) && !items.iter().all(|it| is_number(&it.text));
     repeats >= MIN_REPEATS && repeats * 100 >= items.len() * MIN_PERCENT && has_both
 }
 

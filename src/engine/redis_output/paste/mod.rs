@@ -42,7 +42,7 @@ pub use node_errors::errors_without_nodes;
 pub use nodes::{View, Views, has_nodes, join_lines, nodes};
 pub use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
-pub use transcript::{CliLogin, Exchange, Question, Transcript};
+pub use transcript::{CliLogin, Exchange, Question, Transcript, parse_question};
 
 use crate::base::escape::printable;
 use crate::base::lookalike;

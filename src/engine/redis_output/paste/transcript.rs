@@ -15,6 +15,9 @@ const OPTIONS_WITH_VALUE: &[&str] = &[
     "-t",
     "-d",
     "-D",
+    "--pattern",
+    "--quoted-pattern",
+    "--count",
     "--user",
     "--pass",
     "--sni",
@@ -108,7 +111,7 @@ fn questions(lines: &[Line<'_>]) -> Vec<(usize, Question)> {
 }
 
 /// Parses a line with a prompt or a call of redis-cli.
-fn parse_question(line: &str) -> Option<Question> {
+pub fn parse_question(line: &str) -> Option<Question> {
     if let Some((place, command)) = split_cli_prompt(line) {
         return Some(Question {
             address: Address::parse(place),

@@ -6,7 +6,6 @@ mod notes;
 use std::borrow::Cow;
 use std::io::Read;
 
-use super::quoted::unquote;
 use super::source::is_fence;
 use super::{InputError, KeyCounts, Reading};
 use crate::keys::escape::unescape;
@@ -14,6 +13,7 @@ use crate::slot::{Load, key_slot};
 use crate::support::files::lookalike::{Lookalike, is_wide_separator};
 use crate::support::files::table::{Header, Row, TableError, whole_number};
 use engine::base::tr;
+use engine::redis_output::unquote;
 pub use header::is_table;
 use header::{detect_shape, key_column};
 use notes::{OddRows, header_notes};

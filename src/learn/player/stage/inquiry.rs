@@ -209,7 +209,7 @@ impl Scene<'_> {
 
     fn claims_in_slots(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
         let mut claims = Vec::new();
-        for row in parse_slots(&parse_cli(inquiry.output()).ok()?).ok()? {
+        for row in parse_slots(&parse_cli(inquiry.output())?).ok()? {
             let master = row.nodes.first()?;
             let owner = self.node_at(&format!("{}:{}", master.endpoint.as_ref()?, master.port));
             claims.push(RepliedClaim {
@@ -224,7 +224,7 @@ impl Scene<'_> {
 
     fn claims_in_shards(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
         let mut claims = Vec::new();
-        for shard in parse_shards(&parse_cli(inquiry.output()).ok()?).ok()? {
+        for shard in parse_shards(&parse_cli(inquiry.output())?).ok()? {
             let masters = shard.nodes.iter().filter(|node| node.is_master);
             let master = masters.min_by_key(|node| node.health == "fail")?;
             let owner = self.node_at(&format!("{}:{}", master.ip, master.port?));

@@ -10,13 +10,13 @@
 
 use std::{iter, slice};
 
-use serde_json::Value;
+use serde::de::IgnoredAny;
 
 use super::Fields;
 use crate::support::files::lookalike::plain;
 use engine::base::{Bilingual, Error, text};
 use engine::redis_output::paste::{Kind, join_lines, kind};
-use engine::resp::split_words;
+use engine::redis_output::{Form, ListKind, Token, Tokens};
 
 /// The line number on which a process's record starts, and its fields keyed by name.
 pub(crate) type NumberedRecord = (usize, Fields);
@@ -52,8 +52,6 @@ pub(super) const ANSWERS: [Kind; 3] =
 
 /// The first field of every record.
 const FIRST: &str = "name";
-/// The separator between two quoted values in the output of `redis-cli --csv`.
-const CSV: &str = "\",\"";
 
 /// A mistake in a reply.
 #[derive(Debug)]
@@ -63,34 +61,9 @@ pub(super) struct RecordError {
 }
 
 impl RecordError {
-    fn cut_off(line: usize, key: &str) -> RecordError {
-        let problem =
-            text!("`{key}` has no value: the text is cut off", "`{key}` 没有值：文本被截断了");
-        RecordError { line, problem }
-    }
-
     pub fn in_file(self, name: &str) -> Error {
         Error::new(self.problem).at(format!("{name}:{}", self.line))
     }
-}
-
-/// A token parsed from a line of redis-cli output.
-enum CliToken {
-    /// A key or a value. `is_delimited` means that redis-cli quoted or numbered it. An empty line
-    /// after such a key is skipped instead of being read as its value.
-    Word { text: String, is_delimited: bool },
-    /// A key with its value.
-    Field(String, String),
-    /// An empty line, which may be an empty value.
-    EmptyLine,
-}
-
-/// A key whose value has not been read yet.
-struct OpenKey {
-    line: usize,
-    key: String,
-    /// See [`CliToken::Word`].
-    is_delimited: bool,
 }
 
 /// Returns whether the lines look like the reply of a sentinel.
@@ -108,15 +81,17 @@ pub(super) fn settings(lines: &[(usize, &str)]) -> Result<Fields, RecordError> {
     // No name of a setting has a space.
     let (_, first) = lines[0];
     let is_spaced = first.trim().contains(' ');
-    let parser = RecordParser { records: vec![NumberedRecord::default()], is_spaced, open: None };
-    let (_, fields) = parse(&lines, parser)?.swap_remove(0);
-    Ok(fields)
+    let mut settings = Fields::new();
+    for pair in pairs(&lines, is_spaced)? {
+        pair.add_to(Some(&mut settings))?;
+    }
+    Ok(settings)
 }
 
 /// Returns the strings and numbers in a reply, without its structure.
 pub(super) fn words(lines: &[(usize, &str)]) -> Vec<String> {
-    let words = lines.iter().map(|(_, line)| unquoted(without_numbers(line.trim())));
-    words.filter(|word| !word.is_empty()).collect()
+    let tokens = lines.iter().flat_map(|(_, line)| Tokens::new(line.as_bytes(), Form::Lines));
+    tokens.filter_map(|token| token.text()).filter(|word| !word.is_empty()).collect()
 }
 
 /// Parses all records in some numbered lines.
@@ -124,206 +99,152 @@ pub(super) fn words(lines: &[(usize, &str)]) -> Vec<String> {
 /// # Errors
 /// Returns the first error, with its line number.
 pub(super) fn records(lines: &[(usize, &str)]) -> Result<Vec<NumberedRecord>, RecordError> {
-    parse(lines, RecordParser::default())
+    let mut records = Vec::new();
+    for pair in pairs(lines, false)? {
+        if pair.key == FIRST {
+            records.push((pair.line, Fields::new()));
+        }
+        pair.add_to(records.last_mut().map(|(_, record)| record))?;
+    }
+    Ok(records)
 }
 
-fn parse(
-    lines: &[(usize, &str)],
-    mut parser: RecordParser,
-) -> Result<Vec<NumberedRecord>, RecordError> {
-    let text = join_lines(lines);
-    if text.trim_start().starts_with(['[', '{']) {
-        parser.json(&text, lines)?;
-        return Ok(parser.records);
-    }
-    for &(number, line) in lines {
-        for token in parser.tokenize(line) {
-            parser.token(number, token)?;
-        }
-    }
-    parser.finish()
+struct Pair {
+    line: usize,
+    key: String,
+    value: Option<String>,
 }
 
-/// Removes redis-cli's item numbers from the start of a line, such as `1) 2)` in `1) 2) "ip"`, or
-/// `3#` in `3# "port" => "6379"`.
-fn without_numbers(line: &str) -> &str {
-    let mut rest = line;
-    loop {
-        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let has_number = after.len() < rest.len();
-        match after.strip_prefix([')', '#', '~']) {
-            Some(next) if has_number => rest = next.trim_start(),
-            _ => return rest,
-        }
-    }
-}
-
-/// Strips redis-cli's quoting from a word.
-fn unquoted(word: &str) -> String {
-    let word = word.strip_prefix("(integer) ").unwrap_or(word);
-    match split_words(word.as_bytes()) {
-        Ok(words) if word.starts_with('"') && words.len() == 1 => {
-            String::from_utf8_lossy(&words[0].bytes).into_owned()
-        }
-        _ => word.trim_matches('"').to_string(),
-    }
-}
-
-#[derive(Default)]
-struct RecordParser {
-    records: Vec<NumberedRecord>,
-    /// Whether lines are known to have the form `key value`, in which case a key on its own has an
-    /// empty value.
-    is_spaced: bool,
-    open: Option<OpenKey>,
-}
-
-impl RecordParser {
-    /// Splits a line into keys and values, and notes if spaces separate them.
-    fn tokenize(&mut self, line: &str) -> Vec<CliToken> {
-        let line = line.trim();
-        let rest = without_numbers(line);
-        if line.is_empty() {
-            return vec![CliToken::EmptyLine];
-        }
-        if rest.starts_with("(empty") || rest == "(nil)" {
-            return Vec::new();
-        }
-        let word = |text: String| CliToken::Word { text, is_delimited: true };
-        if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
-            let cells =
-                rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
-            return cells.map(word).collect();
-        }
-        if let Some((key, value)) = rest.split_once(" => ") {
-            return vec![CliToken::Field(unquoted(key), unquoted(value))];
-        }
-        if rest.starts_with('"') || rest != line {
-            return vec![word(unquoted(rest))];
-        }
-        let (key, value) = line.split_once(' ').unwrap_or((line, ""));
-        self.is_spaced |= self.open.is_none() && key == FIRST && !value.is_empty();
-        if self.is_spaced {
-            return vec![CliToken::Field(key.into(), value.into())];
-        }
-        vec![CliToken::Word { text: line.into(), is_delimited: false }]
-    }
-
-    fn token(&mut self, line: usize, token: CliToken) -> Result<(), RecordError> {
-        let Some(open) = self.open.take() else { return self.begin_field(line, token) };
-        match token {
-            CliToken::EmptyLine if open.is_delimited => self.open = Some(open),
-            CliToken::EmptyLine => self.field(open.line, open.key, String::new())?,
-            // If blank lines were stripped from the paste, an empty `runid` is directly
-            // followed by the key `flags`.
-            CliToken::Word { text, is_delimited } if open.key == "runid" && text == "flags" => {
-                self.field(open.line, open.key, String::new())?;
-                self.open = Some(OpenKey { line, key: text, is_delimited });
+impl Pair {
+    fn add_to(self, record: Option<&mut Fields>) -> Result<(), RecordError> {
+        let Pair { line, key, value } = self;
+        let problem = match (value, record) {
+            (None, _) => {
+                text!("`{key}` has no value: the text is cut off", "`{key}` 没有值：文本被截断了")
             }
-            CliToken::Word { text, .. } => self.field(open.line, open.key, text)?,
-            CliToken::Field(..) => return Err(RecordError::cut_off(open.line, &open.key)),
-        }
-        Ok(())
-    }
-
-    /// Reads a token while no key waits for its value.
-    fn begin_field(&mut self, line: usize, token: CliToken) -> Result<(), RecordError> {
-        match token {
-            CliToken::EmptyLine => {}
-            CliToken::Field(key, value) => self.field(line, key, value)?,
-            // The number of a record may stand on a line of its own.
-            CliToken::Word { text, .. } if text.is_empty() => {}
-            CliToken::Word { text, is_delimited } => {
-                self.open = Some(OpenKey { line, key: text, is_delimited })
-            }
-        }
-        Ok(())
-    }
-
-    fn finish(mut self) -> Result<Vec<NumberedRecord>, RecordError> {
-        match self.open.take() {
-            // At the end of the text, the empty line after `runid` may be missing.
-            Some(OpenKey { line, key, is_delimited: false }) if key == "runid" => {
-                self.field(line, key, String::new())?
-            }
-            Some(OpenKey { line, key, .. }) => return Err(RecordError::cut_off(line, &key)),
-            None => {}
-        }
-        Ok(self.records)
-    }
-
-    fn field(&mut self, line: usize, key: String, value: String) -> Result<(), RecordError> {
-        // Quotes and escapes hide lookalikes, and the spaces that they became, from `clean`.
-        let key = plain(&key).trim().to_string();
-        let value = plain(&value).trim().to_string();
-        if key == FIRST {
-            self.records.push((line, Fields::new()));
-        }
-        let Some((_, record)) = self.records.last_mut() else {
-            let problem = text!(
+            (_, None) => text!(
                 "`{key}` begins no record: expected what redis-cli prints for SENTINEL \
                  MASTERS, REPLICAS and SENTINELS",
                 "记录不能以 `{key}` 开头：这里应是 redis-cli 执行 SENTINEL MASTERS、\
                  REPLICAS 和 SENTINELS 的输出"
-            );
-            return Err(RecordError { line, problem });
+            ),
+            (Some(value), Some(record)) => {
+                if record.insert(key.clone(), value).is_none() {
+                    return Ok(());
+                }
+                text!("`{key}` is there twice in one record", "`{key}` 在一条记录中出现了两次")
+            }
         };
-        if record.insert(key.clone(), value).is_some() {
-            let problem =
-                text!("`{key}` is there twice in one record", "`{key}` 在一条记录中出现了两次");
-            return Err(RecordError { line, problem });
-        }
-        Ok(())
+        Err(RecordError { line, problem })
     }
+}
 
-    /// Parses the output of `redis-cli --json`.
-    fn json(&mut self, text: &str, lines: &[(usize, &str)]) -> Result<(), RecordError> {
-        let number = |index: usize| lines.get(index).map_or(0, |&(number, _)| number);
-        let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
-        loop {
-            let from = text.len() - text[values.byte_offset()..].trim_start().len();
-            let line = number(text[..from].matches('\n').count());
-            let Some(value) = values.next() else { return Ok(()) };
-            let value = value.map_err(|e| RecordError {
-                line: number(e.line().saturating_sub(1)),
-                problem: text!("not JSON: {e}", "不是有效的 JSON"),
-            })?;
-            self.value(line, &value)?;
+/// Pairs each key with its value. `is_spaced` says that raw lines have the form `key value`.
+fn pairs(lines: &[(usize, &str)], is_spaced: bool) -> Result<Vec<Pair>, RecordError> {
+    let is_json = is_json(lines)?;
+    let mut reader = PairReader { is_spaced, ..PairReader::default() };
+    for &(number, line) in lines {
+        let line = line.trim();
+        let is_csv = line.starts_with('"') && line.contains("\",\"");
+        let form = if is_json || is_csv { Form::Cells } else { Form::Lines };
+        let tokens = Vec::from_iter(Tokens::new(line.as_bytes(), form));
+        if form == Form::Lines && matches!(tokens[..], [] | [Token::Bare(_)]) {
+            reader.raw_line(number, line);
+        } else {
+            reader.tokens(number, &tokens);
         }
     }
+    // At the end of the text, the empty line after `runid` may be missing.
+    if reader.is_raw && reader.open_key() == Some("runid") {
+        reader.word(0, "");
+    }
+    Ok(reader.pairs)
+}
 
-    fn value(&mut self, line: usize, value: &Value) -> Result<(), RecordError> {
-        let text = |v: &Value| v.as_str().map_or_else(|| v.to_string(), Into::into);
-        match value {
-            Value::Object(fields) => {
+/// Returns whether the text begins like JSON, and fails if it does not go on like it.
+fn is_json(lines: &[(usize, &str)]) -> Result<bool, RecordError> {
+    let text = join_lines(lines);
+    if !text.trim_start().starts_with(['[', '{']) {
+        return Ok(false);
+    }
+    for value in serde_json::Deserializer::from_str(&text).into_iter::<IgnoredAny>() {
+        value.map_err(|e| RecordError {
+            line: lines.get(e.line().saturating_sub(1)).map_or(0, |&(number, _)| number),
+            problem: text!("not JSON: {e}", "不是有效的 JSON"),
+        })?;
+    }
+    Ok(true)
+}
+
+#[derive(Default)]
+struct PairReader {
+    pairs: Vec<Pair>,
+    /// Whether the next word is the value of the last pair.
+    is_open: bool,
+    /// Whether the last word had neither quotes nor a number, so that an empty line is a value.
+    is_raw: bool,
+    is_spaced: bool,
+    /// The first pair of the current JSON object.
+    object_start: Option<usize>,
+}
+
+impl PairReader {
+    fn open_key(&self) -> Option<&str> {
+        self.pairs.last().filter(|_| self.is_open).map(|pair| pair.key.as_str())
+    }
+
+    fn raw_line(&mut self, number: usize, line: &str) {
+        let (key, value) = line.split_once(' ').unwrap_or((line, ""));
+        self.is_spaced |= !self.is_open && key == FIRST && !value.is_empty();
+        if self.is_spaced && !line.is_empty() {
+            self.is_open = false;
+            self.word(number, key);
+            self.word(number, value);
+        } else if self.is_raw || !line.is_empty() {
+            self.word(number, line);
+            self.is_raw = true;
+        }
+    }
+
+    fn tokens(&mut self, number: usize, tokens: &[Token<'_>]) {
+        self.is_raw = false;
+        self.is_open &= !tokens.contains(&Token::Arrow);
+        // Text after the last quote is a note.
+        let tokens = match tokens {
+            [values @ .., Token::Bare(_)] if matches!(values, [.., Token::Quoted(_)]) => values,
+            _ => tokens,
+        };
+        for token in tokens {
+            if let Some(text) = token.text() {
+                self.word(number, &text);
+            } else if *token == Token::Open(ListKind::Map) {
+                self.object_start = Some(self.pairs.len());
+            } else if *token == Token::Close {
+                self.is_open = false;
                 // JSON fields can come in any order, but a record must start with `name`.
-                if let Some(name) = fields.get(FIRST) {
-                    self.field(line, FIRST.to_string(), text(name))?;
+                if let Some(start) = self.object_start.take() {
+                    self.pairs[start..].sort_by_key(|pair| pair.key != FIRST);
                 }
-                for (key, value) in fields.iter().filter(|(key, _)| *key != FIRST) {
-                    self.field(line, key.clone(), text(value))?;
-                }
-            }
-            Value::Array(items) if items.first().is_some_and(Value::is_string) => {
-                for pair in items.chunks(2) {
-                    let [key, value] = pair else {
-                        return Err(RecordError::cut_off(line, &text(&pair[0])));
-                    };
-                    self.field(line, text(key), text(value))?;
-                }
-            }
-            Value::Array(items) => {
-                for item in items {
-                    self.value(line, item)?;
-                }
-            }
-            other => {
-                let problem =
-                    text!("`{other}` is not a sentinel's reply", "`{other}` 不是哨兵的回复");
-                return Err(RecordError { line, problem });
             }
         }
-        Ok(())
+    }
+
+    fn word(&mut self, line: usize, word: &str) {
+        // Quotes and escapes hide lookalikes, and the spaces that they became, from `clean`.
+        let word = plain(word).trim().to_string();
+        // If blank lines were stripped from the paste, `flags` directly follows an empty `runid`.
+        if self.open_key() == Some("runid") && word == "flags" {
+            self.word(line, "");
+        }
+        if self.is_open
+            && let Some(pair) = self.pairs.last_mut()
+        {
+            pair.value = Some(word);
+            self.is_open = false;
+        } else if !word.is_empty() {
+            self.pairs.push(Pair { line, key: word, value: None });
+            self.is_open = true;
+        }
     }
 }
 
