@@ -107,7 +107,11 @@ impl Scan<'_, '_> {
         let words = self.words;
         let Some(first) = words.first() else { return };
         let program = words.iter().position(|word| program_suffix(word).is_some());
-        if let Some(program) = program {
+        // A user, a master or a password may be named like a program.
+        let is_directive =
+            ["user", "sentinel", "rename-command"].iter().any(|name| self.is(0, name))
+                || takes_password(first) && !first.contains('=');
+        if let Some(program) = program.filter(|_| !is_directive) {
             for at in 0..program {
                 self.within_word(at);
             }
@@ -337,6 +341,8 @@ mod tests {
             "rename-command FLUSHALL PW",
             "sentinel auth-pass mymaster PW",
             "sentinel auth-pass PW",
+            "sentinel auth-pass redis-server PW",
+            "user redis-sentinel on >PW",
             "sentinel sentinel-pass PW",
             "sentinel rename-command mymaster CONFIG PW",
             "SENTINEL SET m rename-command CONFIG PW quorum 2 auth-pass PW",
