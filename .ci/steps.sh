@@ -168,6 +168,9 @@ step_plans() {
     tests/analysis/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
     tests/analysis/advice/real/survey.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12
     tests/analysis/advice/real/outages.py --slotscope "$slotscope" "${servers[@]}" --seeds 0..29 --jobs 6
+    from_debian ip iproute2
+    /usr/bin/python3 -c 'import yaml' 2>/dev/null || from_debian python3-yaml python3-yaml
+    tests/operate/new/real.py "${servers[@]}" tests/fixtures/inputs/new/projects/*
 }
 
 step_fuzz() {

@@ -13,19 +13,17 @@ use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
 use super::progress;
-use crate::analysis::explain::prospect::ProspectSearch;
+use crate::analysis::{advice::obstacles, explain::waits_for};
 use crate::operate::import::compose;
 use crate::operate::what_if::{evidence::Evidence, sentinels::is_sentinel, trouble};
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
 use crate::scenario::{self, MAX_NODES};
 use crate::support::files::{replace_file, shell_quote};
 use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
-use engine::base::{Bilingual, Dur, Error, Id as _, Lang, error, text, tr};
+use engine::base::{Bilingual, Dur, Error, error, text, tr};
 use engine::params::sentinel::RUN_ID_LEN;
 use engine::redis::rules::Version;
 use engine::redis_output::paste::{Kind, KubernetesFile, kind};
-use engine::service::RunningAccount;
-use engine::trace::HostId;
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
@@ -280,25 +278,22 @@ fn warnings(draft: &Draft) -> Vec<String> {
         let hidden = warnings.split_off(MAX_WARNINGS).len();
         warnings.push(more_in_file(hidden));
     }
-    warnings.extend(obstacle(draft));
+    warnings.extend(simulated_obstacle(draft));
     warnings
 }
 
-/// Kills n1 in a simulation, and says why it is not replaced, if it is not.
-fn obstacle(draft: &Draft) -> Option<String> {
+/// Says why the deployment does not form, or n1 is not replaced, in a simulation.
+fn simulated_obstacle(draft: &Draft) -> Option<String> {
     let scenario = scenario::parse("new", &draft.text("new").ok()?, Path::new("")).ok()?;
     if scenario.plan.nodes.len() > MAX_TRIED_NODES {
         return None;
     }
     let world = progress::form(&scenario);
-    world.formed_at?;
-    let mut search = ProspectSearch::new(world, &[HostId::new(0)], RunningAccount::default());
-    while !search.is_done() {
-        search.advance(u64::MAX);
+    if world.formed_at.is_none() {
+        let reason = waits_for(&world).into_iter().next()?;
+        return Some(tr!("The deployment will not form: {reason}", "部署将无法建立：{reason}"));
     }
-    let obstacle = search.prospects.pop()?.obstacle?;
-    let reason = obstacle.get(Lang::current());
-    Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
+    obstacles::of_first_master(&world).or_else(|| obstacles::of_settings(&world).pop())
 }
 
 fn more_in_file(hidden: usize) -> String {

@@ -83,7 +83,7 @@ pub(crate) use lesson::Lesson;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use lookalikes::is_verbatim;
 pub(crate) use lower::EPOCH_US;
-pub(crate) use lower::{MAX_NODES, MAX_SESSION_BYTES};
+pub(crate) use lower::{DEFAULT_PORT, MAX_NODES, MAX_SESSION_BYTES, watched_replica_notes};
 pub(crate) use named::{Named, named};
 pub(crate) use real::Directives;
 pub(crate) use secrets::{Secrets, is_stand_in};

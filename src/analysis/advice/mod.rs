@@ -27,6 +27,7 @@ pub(crate) mod hazards;
 pub(crate) mod json;
 mod loss;
 mod machines;
+pub(crate) mod obstacles;
 mod operator;
 mod problem_text;
 mod rank;

@@ -1,8 +1,9 @@
 //! Explains why a deployment does not form.
 
 use crate::support::report::counted;
-use engine::base::{Id, Lang, tr};
+use engine::base::{Address, Id, Lang, tr};
 use engine::redis::{Addr, repl::LinkState, server::Server, tools::cli::Admin};
+use engine::redis::{sentinel::HELLO_CHANNEL, users::DEFAULT};
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, HostId, Names};
 use engine::world::{World, probe::ready::Shortfall};
@@ -23,6 +24,7 @@ pub fn waits_for(w: &World) -> Vec<String> {
         node.sentinel.is_none() && node.start.is_by_itself()
     }));
     let mut out = Vec::new();
+    out.extend(w.node_hosts().filter_map(|host| useless_announcement(w, host)));
     for &host in &expected {
         out.extend(unready_server(w, host));
     }
@@ -41,6 +43,45 @@ pub fn waits_for(w: &World) -> Vec<String> {
     out
 }
 
+/// Says why the others cannot use the address that a node announces.
+fn useless_announcement(w: &World, host: HostId) -> Option<String> {
+    let node = &w.plan.nodes[host.index()];
+    let name = &node.name;
+    let (setting, address) = match &node.sentinel {
+        Some(conf) => ("sentinel announce-ip", conf.announce_ip.as_ref()?),
+        None if node.conf.cluster_enabled => {
+            ("cluster-announce-ip", &node.conf.cluster_announce_ip)
+        }
+        None if node.conf.replicaof.is_some() => {
+            ("replica-announce-ip", &node.conf.replica_announce_ip)
+        }
+        None => return None,
+    };
+    if is_own_loopback(w, host, Address::parse(address)) {
+        return Some(tr!(
+            "{name} announces {address} (`{setting}`), at which other machines reach only themselves",
+            "{name} 通告的是 {address}（`{setting}`），其他机器用这个地址只能连到自己"
+        ));
+    }
+    if address.is_empty() || Address::parse_ip(address).is_some() {
+        return None;
+    }
+    let mut nodes = w.plan.nodes.iter();
+    let sentinel =
+        &nodes.find(|n| n.sentinel.as_ref().is_some_and(|it| !it.resolve_hostnames))?.name;
+    Some(tr!(
+        "{name} announces the host name {address} (`{setting}`), but {sentinel} lacks `sentinel \
+         resolve-hostnames yes`",
+        "{name} 通告的是主机名 {address}（`{setting}`），但 {sentinel} 没有设置 `sentinel \
+         resolve-hostnames yes`"
+    ))
+}
+
+/// Returns whether an address is a loopback one, although the node has a machine of its own.
+fn is_own_loopback(w: &World, host: HostId, address: Address) -> bool {
+    address.is_loopback() && !w.plan.nodes[host.index()].ip.is_loopback()
+}
+
 /// Says why a server is not ready.
 fn unready_server(w: &World, host: HostId) -> Option<String> {
     let name = w.names.host(host);
@@ -52,6 +93,12 @@ fn unready_server(w: &World, host: HostId) -> Option<String> {
         return None;
     }
     let Some(master) = w.host_at(address) else {
+        if is_own_loopback(w, host, address.ip) {
+            return Some(tr!(
+                "{name} follows {address}, which is the loopback address of its own machine",
+                "{name} 跟随 {address}，但这是它自己所在机器的回环地址"
+            ));
+        }
         return Some(tr!(
             "{name} follows {address}, where no node listens: see its replicaof",
             "{name} 跟随 {address}，但那里没有节点在监听：请检查它的 replicaof"
@@ -74,7 +121,9 @@ fn unready_server(w: &World, host: HostId) -> Option<String> {
         trouble,
         error: server.repl.last_error.as_deref().unwrap_or_default(),
         is_master_on_loopback: w.closed_to(address, host).is_some(),
-        has_wrong_password: !password.is_empty() && server.conf.masterauth != *password,
+        has_wrong_password: !password.is_empty()
+            && server.conf.masteruser.is_empty()
+            && server.conf.masterauth != *password,
     };
     Some(failure.describe(w, name))
 }
@@ -109,6 +158,9 @@ impl SyncFailure<'_> {
     fn describe(&self, w: &World, name: &str) -> String {
         let SyncFailure { trouble, error, .. } = self;
         let of = w.names.host(self.master);
+        if error.contains("DENIED") {
+            return in_protected_mode(name, of);
+        }
         let trouble = if self.is_master_on_loopback {
             tr!("{name} has {trouble}", "{name} 连不上 {of}：它只监听回环地址（`bind`）")
         } else {
@@ -139,12 +191,14 @@ fn describe_sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
             let server = called(*to);
             if w.closed_to(*to, host).is_some() {
                 only_on_loopback(name, &server)
-            } else if lacks_password(w, host, group, *to) {
+            } else if is_own_loopback(w, host, to.ip) {
                 tr!(
-                    "{name} cannot reach {server}, which wants another password (`sentinel \
-                     auth-pass`)",
-                    "{name} 连不上 {server}：密码不对（`sentinel auth-pass`）"
+                    "{name} looks for {group} at {to}, which is the loopback address of its own \
+                     machine",
+                    "{name} 在 {to} 上寻找 {group}，但这是它自己所在机器的回环地址"
                 )
+            } else if let Some(refusal) = refusal(w, host, group, *to) {
+                refusal
             } else {
                 tr!("{name} cannot reach {server}", "{name} 连不上 {server}")
             }
@@ -173,12 +227,59 @@ fn describe_sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
     }
 }
 
-/// Returns whether a server requires another password than a sentinel has for its group.
-fn lacks_password(w: &World, sentinel: HostId, group: &str, server: Addr) -> bool {
-    let Some(server) = w.host_at(server).and_then(|host| w.server(host)) else { return false };
-    let required = server.conf.requirepass.as_str();
-    let given = w.sentinel(sentinel).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
-    !required.is_empty() && given != Some(required)
+/// Says why a process does not let a sentinel in, or does not let it meet the other sentinels.
+fn refusal(w: &World, host: HostId, group: &str, at: Addr) -> Option<String> {
+    let name = w.names.host(host);
+    let sentinel = w.sentinel(host)?;
+    let group = &sentinel.groups[sentinel.group(group)?];
+    let target = w.host_at(at)?;
+    let other = w.names.host(target);
+    let node = &w.plan.nodes[target.index()];
+    let own = sentinel.current_config();
+    let (conf, access, user, password, setting) = match w.server(target) {
+        Some(server) => {
+            let user = group.auth_user.as_deref();
+            (&*server.conf, &server.sessions.access, user, group.auth_pass.as_deref(), "auth-pass")
+        }
+        None => {
+            let peer = w.sentinel(target)?;
+            let password = own.sentinel_pass.as_deref().unwrap_or(&sentinel.conf.requirepass);
+            (
+                &*peer.conf,
+                &peer.access,
+                own.sentinel_user.as_deref(),
+                Some(password),
+                "sentinel-pass",
+            )
+        }
+    };
+    if !access.is_authenticated(conf, node.ip, w.plan.nodes[host.index()].ip, true) {
+        return Some(in_protected_mode(name, other));
+    }
+    let user = user.unwrap_or(DEFAULT);
+    let login = [user.into(), password.unwrap_or_default().into()];
+    let is_logged_in = access.auth_error(conf, &login).is_none();
+    if !is_logged_in && !access.users.needs_no_password(conf) {
+        return Some(tr!(
+            "{name} cannot reach {other}, which wants another password (`sentinel {setting}`)",
+            "{name} 连不上 {other}：密码不对（`sentinel {setting}`）"
+        ));
+    }
+    let user = if is_logged_in { user } else { DEFAULT };
+    let needed: [&[&str]; 2] = [&["ping"], &["subscribe", HELLO_CHANNEL]];
+    let denied = needed.into_iter().find(|words| !access.allows(user, words))?.join(" ");
+    Some(tr!(
+        "{other} does not allow `{denied}` to {name}'s user `{user}`",
+        "{other} 不允许 {name} 的用户 `{user}` 执行 `{denied}`"
+    ))
+}
+
+fn in_protected_mode(client: &str, server: &str) -> String {
+    tr!(
+        "{client} cannot reach {server}, which is in protected mode and has no password \
+         (`protected-mode`)",
+        "{client} 连不上 {server}：它处于保护模式，且没有密码（`protected-mode`）"
+    )
 }
 
 fn only_on_loopback(client: &str, server: &str) -> String {

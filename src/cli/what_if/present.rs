@@ -1,5 +1,6 @@
 //! The state that the deployment is in now. Trouble comes before the survey of further failures.
 
+use crate::analysis::advice::obstacles;
 use crate::support::job::Job;
 use std::collections::BTreeSet;
 
@@ -73,6 +74,7 @@ impl CurrentState {
         let members = Vec::from_iter(world.plan.nodes.iter().map(member));
         let mut warnings = MixedCluster::of_run(&world).warnings();
         warnings.extend(mixes(&members).iter().map(Mix::warning));
+        warnings.extend(obstacles::hidden_from_replies(&world));
         let unchecked = Unchecked::of_plan(&world.plan);
         CurrentState {
             warnings,

@@ -12,8 +12,8 @@ use crate::resp::Value;
 /// Controls which clients may connect and which users they may authenticate as.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
-    /// Whether `protected-mode` is set explicitly. Its default value is ignored, because it would
-    /// prevent a scenario's hosts from connecting to each other.
+    /// Whether `protected-mode` counts. Without a configuration file, its default is ignored,
+    /// because it would prevent a scenario's hosts from connecting to each other.
     pub protected: bool,
     /// Whether the configuration defines ACL users that are not in `users`. Any unknown user is
     /// then accepted.
@@ -110,6 +110,14 @@ impl Access {
         let keys = if is_complete { found.spec.keys_with_flags(&words) } else { Vec::new() };
         found.spec.has_any(CommandFlags::NO_AUTH)
             || self.users.denial(user, &found.full_name(), &words, &keys).is_none()
+    }
+
+    /// Returns whether the default user may have a password that is not simulated.
+    pub fn may_have_default_password(&self) -> bool {
+        let is_closed = |line: &Vec<String>| {
+            line[..2] == [USER, DEFAULT] && !line.iter().any(|rule| rule == "nopass")
+        };
+        self.has_unknown_users || self.lines.iter().any(is_closed)
     }
 
     /// Returns whether protected mode rejects a client connecting from `from` to the server address

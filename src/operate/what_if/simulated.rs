@@ -2,7 +2,7 @@
 
 use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::analysis::advice::standing::Standing;
-use crate::analysis::explain::outage::names;
+use crate::analysis::explain::{outage::names, waits_for};
 use crate::operate::what_if::{answers::MAX_HELLO_AGE_MS, sentinels::ASKED};
 use engine::base::{Dur, Error, Id as _, error, text};
 use engine::check;
@@ -56,6 +56,11 @@ fn unready_error(name: &str, w: &World) -> Error {
         error!(
             "in {name}, {masters} are masters at the same time, and accept writes for the same keys",
             "在 {name} 中，{masters} 同时是主节点，都在接受同一批键的写入"
+        )
+    } else if let Some(reason) = waits_for(w).first().filter(|_| w.formed_at.is_none()) {
+        error!(
+            "the deployment in {name} does not form, so it cannot fail over: {reason}",
+            "{name} 中的部署无法建立，因此不能进行故障转移：{reason}"
         )
     } else {
         error!(

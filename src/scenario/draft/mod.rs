@@ -21,7 +21,7 @@ use engine::params::{Config, Source};
 use engine::redis::rules::Version;
 
 pub(crate) use remarks::Remarks;
-pub(crate) use sentinels::Sentinels;
+pub(crate) use sentinels::{OwnSentinel, Sentinels};
 pub(crate) use settings::Settings;
 
 pub(crate) const NODE_TIMEOUT: &str = "cluster-node-timeout";
@@ -50,6 +50,8 @@ pub(crate) struct Draft {
     own_configs: BTreeMap<usize, Directives>,
     /// The host of each node, if they are known one by one.
     pub hosts: Vec<String>,
+    /// The address of each node, and then of each sentinel. Empty if all are on loopback.
+    pub ips: Vec<String>,
     spread: Spread,
     /// The number of replicas that must confirm each write.
     pub wait: Option<usize>,
@@ -167,7 +169,8 @@ impl Draft {
     /// Returns how long a master may be silent before it is suspected. Nodes may have their own.
     pub fn timeout(&self) -> Dur {
         if let Some(sentinels) = &self.sentinels {
-            let own = sentinels.own.iter().map(|(monitor, _)| monitor.down_after_ms);
+            let own =
+                sentinels.own.iter().flat_map(|own| &own.conf.masters).map(|it| it.down_after_ms);
             return Dur::ms(own.fold(sentinels.monitor.down_after_ms, i64::max).unsigned_abs());
         }
         let set = self.config.get(NODE_TIMEOUT).and_then(|value| value.parse::<u32>().ok());
@@ -177,7 +180,7 @@ impl Draft {
     pub fn set_timeout(&mut self, timeout: Dur) {
         if let Some(sentinels) = &mut self.sentinels {
             sentinels.monitor.down_after_ms = timeout.as_ms() as i64;
-            for (monitor, _) in &mut sentinels.own {
+            for monitor in sentinels.own.iter_mut().flat_map(|own| &mut own.conf.masters) {
                 monitor.down_after_ms = sentinels.monitor.down_after_ms;
             }
         } else if self.masters.is_some() {

@@ -1,10 +1,10 @@
 //! The sentinels of a draft.
 
-use super::Remarks;
+use super::{Directives, Remarks};
 use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::support::files::lookalike;
 use engine::base::tr;
-use engine::params::MonitorConf;
+use engine::params::{MonitorConf, SentinelConf};
 use engine::redis::rules::{Version, majority};
 
 const MAX_QUORUM: i64 = 99;
@@ -14,11 +14,18 @@ pub(crate) struct Sentinels {
     pub count: usize,
     pub monitor: MonitorConf,
     pub version: Option<Version>,
-    /// The settings and the version of each sentinel, if they are known one by one.
-    pub own: Vec<(MonitorConf, Version)>,
+    /// Each sentinel, if they are known one by one.
+    pub own: Vec<OwnSentinel>,
     pub hosts: Vec<String>,
     /// Whether nobody has chosen the quorum.
     pub has_default_quorum: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OwnSentinel {
+    pub conf: SentinelConf,
+    pub version: Version,
+    pub config: Directives,
 }
 
 impl Sentinels {
@@ -68,7 +75,8 @@ impl Sentinels {
             self.monitor = own.clone();
             self.version = Some(version);
         }
-        self.own.push((own, version));
+        let conf = SentinelConf { masters: vec![own], ..SentinelConf::default() };
+        self.own.push(OwnSentinel { conf, version, config: Directives::new() });
     }
 
     /// Sets the master's name, or says in `remarks` that a scenario cannot have it.

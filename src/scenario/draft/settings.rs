@@ -57,7 +57,8 @@ fn has_effect(name: &str, value: &str) -> bool {
     ignored_setting(name, value).is_none() && name != "maxmemory"
 }
 
-/// Returns whether a directive has an address, a path or a password. These are never copied.
+/// Returns whether a directive has an address, a path or a password. These cannot be copied as
+/// they are.
 fn is_about_access(directive: &Directive) -> bool {
     matches!(directive.kind, Kind::Text(_))
         || directive.is_sensitive()

@@ -6,7 +6,7 @@ use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::scenario::write::{directive_value, quoted, time};
 use crate::support::report::abbreviated_names;
 use engine::base::{Dur, tr};
-use engine::params::{MonitorConf, SentinelConf};
+use engine::params::SentinelConf;
 use engine::redis::rules::Version;
 
 const FAULT_AT: Dur = Dur::secs(5);
@@ -33,6 +33,7 @@ pub(super) fn write(draft: &Draft) -> String {
     }
     if let Some(sentinels) = &draft.sentinels {
         sentinel(&mut out, sentinels, draft.version);
+        ips(&mut out, draft.ips.iter().skip(draft.node_count()));
     }
     for index in 0..draft.node_count() {
         node(&mut out, draft, index);
@@ -80,6 +81,7 @@ fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     };
     out.key("form", quoted("settled"), form);
     hosts(out, &draft.hosts, draft.node_count());
+    ips(out, draft.ips.iter().take(draft.node_count()));
     let mut config = draft.config.clone();
     config.entry(NODE_TIMEOUT.into()).or_insert(draft.timeout().as_ms().to_string());
     directives(out, "[cluster.config]", &config);
@@ -90,6 +92,7 @@ fn replication(out: &mut Toml, draft: &Draft) {
     out.key("version", quoted(&draft.version.name()), None);
     out.key("replicas", draft.replicas, range('n', 2, draft.node_count()));
     hosts(out, &draft.hosts, draft.regular_count());
+    ips(out, draft.ips.iter().take(draft.node_count()));
     directives(out, "[replication.config]", &draft.config);
 }
 
@@ -119,25 +122,27 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
     hosts(out, &sentinels.hosts, sentinels.count);
 }
 
-/// Writes a table for each sentinel that differs from the others.
+/// Writes what `[sentinel]` does not say: one table if all sentinels are alike, or else one each.
 fn own_sentinels(out: &mut Toml, sentinels: &Sentinels) {
-    let conf = |monitor: &MonitorConf| SentinelConf {
-        masters: vec![monitor.clone()],
-        ..SentinelConf::default()
-    };
-    for (index, (monitor, version)) in sentinels.own.iter().enumerate() {
-        let lines = conf(monitor).amendments(&conf(&sentinels.monitor));
-        let has_own_version = Some(*version) != sentinels.version;
-        if has_own_version || !lines.is_empty() {
-            out.table("[[node]]", None);
-            out.key("name", quoted(&format!("s{}", index + 1)), None);
+    let common = SentinelConf { masters: vec![sentinels.monitor.clone()], ..Default::default() };
+    let are_alike = sentinels.own.windows(2).all(|pair| pair[0] == pair[1]);
+    let tables = if are_alike { 1 } else { sentinels.count };
+    for (index, own) in sentinels.own.iter().take(tables).enumerate() {
+        let lines = own.conf.amendments(&common);
+        let has_own_version = Some(own.version) != sentinels.version;
+        if !has_own_version && lines.is_empty() && own.config.is_empty() {
+            continue;
         }
+        out.table("[[node]]", None);
+        let name = if are_alike { "all sentinels".into() } else { format!("s{}", index + 1) };
+        out.key("name", quoted(&name), None);
         if has_own_version {
-            out.key("version", quoted(&version.name()), None);
+            out.key("version", quoted(&own.version.name()), None);
         }
         if !lines.is_empty() {
             out.names("conf-lines", &lines);
         }
+        own_directives(out, &own.config);
     }
 }
 
@@ -161,7 +166,11 @@ fn node(out: &mut Toml, draft: &Draft, index: usize) {
     if let Some(version) = version {
         out.key("version", quoted(&version.name()), None);
     }
-    for (name, value) in &config {
+    own_directives(out, &config);
+}
+
+fn own_directives(out: &mut Toml, config: &Directives) {
+    for (name, value) in config {
         out.key(&format!("config.{name}"), directive_value(value), None);
     }
 }
@@ -173,6 +182,13 @@ fn timeout_comment() -> String {
 fn hosts(out: &mut Toml, names: &[String], count: usize) {
     if !names.is_empty() {
         out.names("hosts", &names[..count]);
+    }
+}
+
+fn ips<'a>(out: &mut Toml, addresses: impl Iterator<Item = &'a String>) {
+    let addresses = Vec::from_iter(addresses.cloned());
+    if !addresses.is_empty() {
+        out.names("ips", &addresses);
     }
 }
 

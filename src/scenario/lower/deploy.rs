@@ -16,7 +16,7 @@ use engine::world::probe::even_layout;
 
 /// Unless they start together, nodes start at random times within this window.
 pub(super) const START_WINDOW: Dur = Dur::secs(1);
-pub(super) const DEFAULT_PORT: u16 = 7000;
+pub(crate) const DEFAULT_PORT: u16 = 7000;
 const DEFAULT_MASTERS: usize = 3;
 
 pub(super) const NODES: Localized = localized("nodes", "节点");

@@ -51,6 +51,7 @@ impl Lower {
             None => self.servers(file, &overrides),
         };
         self.spread(file);
+        self.protect_servers_with_files();
         formation
     }
 

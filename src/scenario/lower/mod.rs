@@ -65,6 +65,8 @@ pub(super) use addresses::ipv4_pattern_offset;
 pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
 pub use data::{MAX_DECLARED_BYTES, MAX_DECLARED_WRITE};
+pub(crate) use deploy::DEFAULT_PORT;
+pub(crate) use monitors::watched_replica_notes;
 pub use size::MAX_WORKERS;
 
 pub const MAX_NODES: usize = 2000;

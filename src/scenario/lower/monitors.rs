@@ -20,7 +20,7 @@ impl Lower {
             self.leave_out_masters();
             missing_masters = self.match_monitors();
         }
-        self.note_watched_replicas();
+        self.notes.extend(watched_replica_notes(&self.nodes));
         if let Some(problem) = self.first_address_problem(&missing_masters) {
             self.report(table.span(), problem, None);
         } else if knows_all_servers {
@@ -35,12 +35,23 @@ impl Lower {
         for i in 0..self.nodes.len() {
             let Some(conf) = self.nodes[i].sentinel.clone() else { continue };
             for monitor in &conf.masters {
-                if self.guess_server_index(&monitor.host, monitor.port).is_none() {
+                if self.guess_server_index(&monitor.host, monitor.port).is_none()
+                    && !self.monitors_own_machine(i, monitor)
+                {
                     missing.entry(i).or_insert_with(|| monitor.clone());
                 }
             }
         }
         missing
+    }
+
+    /// Returns whether a sentinel looks for its master on the loopback interface of a machine that
+    /// has no server. A real one starts, and never finds it.
+    fn monitors_own_machine(&self, sentinel: usize, monitor: &MonitorConf) -> bool {
+        let ip = self.nodes[sentinel].ip;
+        Address::parse(&monitor.host).is_loopback()
+            && !ip.is_loopback()
+            && !self.nodes.iter().any(|node| node.sentinel.is_none() && node.ip == ip)
     }
 
     fn first_address_problem(
@@ -77,25 +88,27 @@ impl Lower {
         }
         None
     }
+}
 
-    fn note_watched_replicas(&mut self) {
-        for [sentinel, watched, master] in watched_replicas(&self.nodes) {
-            let sentinel = &sentinel.name;
-            let watched = &watched.name;
-            let of = &master.name;
-            let at = format!("{} {}", master.ip, master.conf.port);
-            self.notes.push(tr!(
-                "{sentinel} monitors {watched}, which is a replica of {of}. It should monitor the \
+pub(crate) fn watched_replica_notes(nodes: &[NodeSpec]) -> Vec<String> {
+    let mut notes = Vec::new();
+    for [sentinel, watched, master] in watched_replicas(nodes) {
+        let sentinel = &sentinel.name;
+        let watched = &watched.name;
+        let of = &master.name;
+        let at = format!("{} {}", master.ip, master.conf.port);
+        notes.push(tr!(
+            "{sentinel} monitors {watched}, which is a replica of {of}. It should monitor the \
                  master, {of} at {at}",
-                "{sentinel} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
-            ));
-        }
+            "{sentinel} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
+        ));
     }
+    notes
 }
 
 /// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
 /// monitors a replica.
-pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
+fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     let data = || nodes.iter().filter(|n| n.sentinel.is_none());
     let mut out = Vec::new();
     for sentinel in nodes {

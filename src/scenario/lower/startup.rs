@@ -6,9 +6,10 @@ use std::{collections::BTreeMap, ops::Range};
 use super::{Lower, span};
 use crate::scenario::schema;
 use crate::support::report::counted;
+use engine::base::release::REDIS_7_0;
 use engine::base::{Address, Localized, localized, tr};
+use engine::params::Config;
 use engine::redis::Addr;
-use engine::redis::access::is_loopback_only;
 use engine::world::plan::NodeSpec;
 
 impl Lower {
@@ -27,7 +28,7 @@ impl Lower {
             .unwrap_or(0..0);
         self.check_configurations(&place);
         if cluster.conf_files.is_some() {
-            self.note_differences_from_real_servers();
+            self.note_bind_without_effect();
         }
         // With an invalid file, some ports are unknown, and conflicts may not be real.
         if self.sources.len() == 1 {
@@ -73,21 +74,24 @@ impl Lower {
         self.report(place, message + &more, help);
     }
 
-    /// Adds notes about settings that would behave differently on real servers.
-    fn note_differences_from_real_servers(&mut self) {
-        let Some(first) = self.nodes.first() else { return };
-        let has_several_hosts = self.nodes.iter().any(|n| n.ip != first.ip);
-        if has_several_hosts
-            && let Some(node) = self.nodes.iter().find(|n| would_reject_other_hosts(n))
-        {
-            let text = tr!(
-                "there is no password and no `protected-mode` line, so a real server would reject \
-                 other hosts. The simulator accepts them",
-                "没有设置密码，也没有 `protected-mode` 这一行，真实的服务器会拒绝其他主机的连接，\
-                 模拟器则会接受"
-            );
-            self.notes.push(format!("{}: {text}", node.name));
+    /// Gives servers with a configuration file Redis's own default for protected mode. It only
+    /// matters between machines.
+    pub(super) fn protect_servers_with_files(&mut self) {
+        let has_machines =
+            self.nodes.iter().any(|n| n.ip != self.nodes[0].ip && !n.ip.is_loopback());
+        if self.confs.files_read == 0 || !has_machines {
+            return;
         }
+        let any_address = Config::default().bind;
+        for node in self.nodes.iter_mut().filter(|node| node.sentinel.is_none()) {
+            // Before Redis 7.0, `bind` turns protected mode off.
+            let is_exempt =
+                node.conf.bind != any_address && !node.rules.version.release().includes(REDIS_7_0);
+            node.access.protected |= !is_exempt && !node.access.may_have_default_password();
+        }
+    }
+
+    fn note_bind_without_effect(&mut self) {
         if let Some(node) = self.nodes.iter().find(|n| binds_elsewhere(n)) {
             let bind = node.conf.bind.join(" ");
             let ip = node.ip;
@@ -131,14 +135,6 @@ fn port_conflicts<'a>(nodes: impl Iterator<Item = &'a NodeSpec>) -> Vec<PortConf
         }
     }
     conflicts
-}
-
-/// Returns whether a real server would be in protected mode, while the simulated one is not.
-fn would_reject_other_hosts(node: &NodeSpec) -> bool {
-    let conf = &node.conf;
-    let is_open =
-        conf.requirepass.is_empty() && conf.replicaof.is_none() && !is_loopback_only(conf);
-    conf.protected_mode && !node.access.protected && is_open
 }
 
 /// Returns whether `bind` names addresses, but none at which the simulated node can be reached.

@@ -263,7 +263,7 @@ form = "replicas"
         ("s.toml", scenario),
         ("1.conf", "«include» «all.conf»\nreplica-announce-ip «db1»\n"),
         ("2.conf", "«replicaof» «db1» «6379»\n"),
-        ("all.conf", "repl-diskless-sync «no»\n"),
+        ("all.conf", "repl-diskless-sync «no»\nprotected-mode no\n"),
         ("s.conf", sentinel),
     ];
     Sample::new("run s.toml", &files).check();

@@ -56,6 +56,32 @@ fn translates_anchors_commands_and_copies() {
 }
 
 #[test]
+fn a_password_that_is_not_known_is_no_mistake_but_a_missing_one_is() {
+    let unknown = SENTINEL.replace("--requirepass hunter2", "--requirepass ${NOT_SET_HERE}");
+    from(&unknown).has(&["All passwords are equal"]);
+    from(&unknown).lacks(&["warning", "hunter2"]);
+    from(&unknown.replace("--masterauth hunter2", "")).has(&["will not form", "masterauth"]);
+    let unread = SENTINEL.replace("--masterauth hunter2", "--include /missing.conf");
+    from(&unread).has(&["Passwords and users fit together"]);
+    from(&unread).lacks(&["warning"]);
+}
+
+#[test]
+fn a_bare_configuration_file_is_in_protected_mode() {
+    let run = |version: &str, master: &str| {
+        let scenario = format!(
+            "title = 't'\nend = '1s'\n[replication]\nversion = '{version}'\nips = '10.0.0.N'\n\
+             conf-files = ['a', 'b']"
+        );
+        let files = [("s.toml", &*scenario), ("a", master), ("b", "replicaof 10.0.0.1 6379")];
+        run_with(&files, "run s.toml")
+    };
+    run("redis-7.0", "bind 0.0.0.0").has(&["n1, which is in protected mode"]);
+    assert_eq!(run("redis-7.0", "protected-mode no").code, Some(0));
+    assert_eq!(run("redis-6.2", "bind 0.0.0.0").code, Some(0));
+}
+
+#[test]
 fn keeps_the_name_of_the_monitored_master() {
     assert_eq!(monitor(&printed(&from(CARTS))).name, "carts");
     from(&CARTS.replace("carts", "${NOT_SET_HERE}")).has(&["The master is called `mymaster`"]);
@@ -77,7 +103,7 @@ services:
 ";
     let entrypoint = r#"
 for n in {1..6}; do
-  echo "[program:r$n]\ncommand=redis-server --port 700$n --cluster-enabled yes"
+  echo "[program:r$n]\ncommand=redis-server --port 700$n --dir $n --cluster-enabled yes"
 done > /s.conf
 supervisord -c /s.conf
 "#;
@@ -132,31 +158,41 @@ fn dot_env_may_have_any_line_ends() {
 fn knows_the_variables_of_bitnami_images() {
     let compose = "
 services:
-  one: { image: 'bitnami/valkey:8.0', environment: [VALKEY_AOF_ENABLED=no] }
+  one: { image: 'bitnami/valkey:8.0', environment: [VALKEY_AOF_ENABLED=no, VALKEY_PASSWORD=a] }
   two:
     image: bitnami/valkey:8.0
-    environment: { VALKEY_REPLICATION_MODE: replica, VALKEY_PRIMARY_HOST: one }
+    environment:
+      VALKEY_REPLICATION_MODE: replica
+      VALKEY_PRIMARY_HOST: one
+      VALKEY_PRIMARY_PASSWORD: a
+      VALKEY_PASSWORD: b
     command: /opt/bitnami/scripts/valkey/run.sh --repl-timeout 7
   watch:
     image: bitnami/valkey-sentinel:8.0
     scale: 3
-    environment: [VALKEY_PRIMARY_HOST=one]
+    environment: [VALKEY_PRIMARY_HOST=one, VALKEY_PRIMARY_PASSWORD=a]
 ";
     let scenario = printed(&from(compose));
     assert_eq!(values(&scenario, "appendonly"), ["no", "yes"]);
     assert_eq!(values(&scenario, "save"), ["", ""]);
     assert_eq!(values(&scenario, "repl-timeout"), ["60", "7"]);
+    assert_eq!(values(&scenario, "requirepass"), ["stand-in-1", "stand-in-2"]);
+    assert_eq!(values(&scenario, "masterauth"), ["", "stand-in-1"]);
+    assert_eq!(monitor(&scenario).auth_pass.as_deref(), Some("stand-in-1"));
     assert_eq!(monitor(&scenario).down_after_ms, 60_000);
 
     let compose = "
 services:
-  a: { image: bitnami/redis-cluster:7.2, environment: [] }
-  b: { image: bitnami/redis-cluster:7.2, environment: [] }
+  a: { image: bitnami/redis-cluster:7.2, environment: [REDIS_PASSWORD=a] }
+  b: { image: bitnami/redis-cluster:7.2, environment: [REDIS_PASSWORD=a] }
   c:
     image: bitnami/redis-cluster:7.2
-    environment: [REDIS_CLUSTER_CREATOR=yes, REDIS_CLUSTER_REPLICAS=0, REDIS_NODES=c b a]
+    environment:
+      [REDIS_PASSWORD=a, REDIS_CLUSTER_CREATOR=yes, REDIS_CLUSTER_REPLICAS=0, REDIS_NODES=c b a]
 ";
     assert_eq!(hosts(&printed(&from(compose))), ["c", "b", "a"]);
+    let output = from(&compose.replace("REDIS_PASSWORD", "PASSWORD"));
+    assert_rejected(&output, &["a, b and c would not start", "ALLOW_EMPTY_PASSWORD=yes"]);
 }
 
 #[test]
@@ -194,6 +230,7 @@ fn finds_the_nodes_of_a_cluster_by_name_address_and_published_port() {
             "
 {nodes}  init:
     image: redis:7.0
+    networks: [net]
     command: sh -c 'yes yes | redis-cli --cluster create {all} --cluster-replicas 1'
 "
         ));
@@ -226,7 +263,7 @@ fn follows_the_usual_forms_of_shell_scripts() {
     ] {
         let output = from_script(&format!(
             "{script}\nfor port in $(seq 7000 7002); do\n  \
-             redis-server r.conf --port $port --cluster-enabled yes &\ndone\nwait\n"
+             redis-server r.conf --port $port --dir $port --cluster-enabled yes &\ndone\nwait\n"
         ));
         output.lacks(&["Not translated"]);
         assert_eq!(values(&printed(&output), "repl-timeout"), ["7"; 3], "{script}");

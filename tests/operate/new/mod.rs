@@ -5,6 +5,7 @@ mod replies;
 mod scenarios;
 mod schema;
 mod settings;
+mod verdicts;
 
 use std::fs;
 use std::path::Path;

@@ -1,12 +1,16 @@
 //! What Bitnami's images start. Their scripts make the configuration from variables.
 
+use std::collections::BTreeSet;
+
 use super::container::{Container, file_name};
 use super::entrypoint::owned;
 use super::server::{ComposeAddress, Creation};
+use engine::base::tr;
 
 /// The values of `REDIS_REPLICATION_MODE` in Bitnami's images.
 const REPLICA_MODES: [&str; 2] = ["slave", "replica"];
 const MASTER_MODES: [&str; 2] = ["master", "primary"];
+const MASTER_PASSWORD: [&str; 2] = ["MASTER_PASSWORD", "PRIMARY_PASSWORD"];
 
 impl Container<'_> {
     /// Returns the path of a file that replaces or extends the configuration of a Bitnami image.
@@ -43,6 +47,53 @@ impl Container<'_> {
         words
     }
 
+    fn allows_empty_password(&self) -> bool {
+        let value = self.variables.get("ALLOW_EMPTY_PASSWORD").unwrap_or("");
+        !matches!(value.to_lowercase().as_str(), "" | "no" | "false" | "0")
+    }
+
+    /// Returns, as options, the lines about access that the image writes into redis.conf.
+    fn bitnami_access(&self) -> Vec<String> {
+        let mut words = self.option(&["--requirepass"], &["PASSWORD"]);
+        words.extend(self.option(&["--aclfile"], &["ACLFILE"]));
+        let is_remote = self.is_enabled("ALLOW_REMOTE_CONNECTIONS", "yes");
+        words.extend(owned(&["--bind", if is_remote { "0.0.0.0" } else { "127.0.0.1" }]));
+        if self.allows_empty_password() {
+            words.extend(owned(&["--protected-mode", "no"]));
+        }
+        let disabled = self.setting_or(&["DISABLE_COMMANDS"], "");
+        for command in BTreeSet::from_iter(disabled.split([',', ' ']).filter(|it| !it.is_empty())) {
+            words.extend(owned(&["--rename-command", command, ""]));
+        }
+        words
+    }
+
+    fn bitnami_cluster_options(&self) -> Vec<String> {
+        let mut words = owned(&["--cluster-enabled", "yes"]);
+        if self.allows_empty_password() {
+            words.extend(owned(&["--protected-mode", "no"]));
+        } else {
+            words.extend(self.option(&["--requirepass"], &["PASSWORD"]));
+        }
+        words.extend(self.option(&["--masterauth"], &["PASSWORD"]));
+        if !self.is_enabled("CLUSTER_DYNAMIC_IPS", "yes") {
+            words.extend(self.option(&["--cluster-announce-ip"], &["CLUSTER_ANNOUNCE_IP"]));
+        }
+        words.extend(self.option(&["--cluster-announce-port"], &["CLUSTER_ANNOUNCE_PORT"]));
+        words
+    }
+
+    fn bitnami_replica_options(&self) -> Vec<String> {
+        let [host, port] = self.bitnami_master("");
+        let mut words = owned(&["--replicaof", &host, &port]);
+        words.extend(self.option(&["--masterauth"], &MASTER_PASSWORD));
+        words.extend(self.option(&["--replica-announce-ip"], &["REPLICA_IP"]));
+        // By default, the image announces the master's port.
+        words.push("--replica-announce-port".into());
+        words.push(self.given(&["REPLICA_PORT"]).unwrap_or(port));
+        words
+    }
+
     pub fn start_bitnami_server(&mut self, options: &[String]) {
         let is_cluster = self.image.is_bitnami_cluster();
         let mut words = Vec::new();
@@ -54,25 +105,41 @@ impl Container<'_> {
         } else {
             words.extend(self.bitnami_persistence());
         }
+        if !is_final {
+            words.extend(self.bitnami_access());
+            let product = if self.image.is_valkey() { "valkey" } else { "redis" };
+            self.dir = format!("/bitnami/{product}/data");
+        }
         if let Some(port) = self.setting(&["PORT_NUMBER"])
             && (is_cluster || !is_final)
         {
             words.extend(["--port".into(), port]);
         }
         if is_cluster {
-            words.extend(owned(&["--cluster-enabled", "yes"]));
+            words.extend(self.bitnami_cluster_options());
         } else if self.is_one_of("REPLICATION_MODE", "master", &REPLICA_MODES, &MASTER_MODES) {
             if is_final {
                 self.project.warn_ignored_replication_mode(&self.service.name);
             } else {
-                words.push("--replicaof".into());
-                words.extend(self.bitnami_master(""));
+                words.extend(self.bitnami_replica_options());
             }
+        } else if !is_final && self.given(&["REPLICATION_MODE"]).is_some() {
+            words.extend(self.option(&["--masterauth"], &["PASSWORD"]));
         }
         if !is_final && let Some(file) = self.bitnami_file(&["overrides.conf"]) {
             words.extend(["--include".into(), file]);
         }
         self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
+        let is_checked = self.entrypoint.is_empty() && self.service.missing.is_empty();
+        let lacks_password = self.given(&["PASSWORD"]).is_none() && !self.allows_empty_password();
+        if let Some(server) = self.servers.last_mut().filter(|_| is_checked && lacks_password) {
+            server.refusals.push(tr!(
+                "Bitnami's image needs REDIS_PASSWORD (or VALKEY_PASSWORD), or else \
+                 ALLOW_EMPTY_PASSWORD=yes.",
+                "Bitnami 的镜像需要设置 REDIS_PASSWORD（或 VALKEY_PASSWORD），或者 \
+                 ALLOW_EMPTY_PASSWORD=yes。"
+            ));
+        }
         if is_cluster && self.is_enabled("CLUSTER_CREATOR", "no") {
             self.creations.push(self.bitnami_creation());
         }
@@ -83,7 +150,7 @@ impl Container<'_> {
         let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
         let replicas = self.setting_or(&["CLUSTER_REPLICAS"], "1");
         let replicas = self.parse_number("CLUSTER_REPLICAS", &replicas);
-        Creation { nodes: nodes.map(ComposeAddress::read).collect(), replicas }
+        Creation::by_image(nodes.map(ComposeAddress::read).collect(), replicas)
     }
 
     pub fn start_bitnami_sentinel(&mut self, options: &[String]) {
@@ -114,6 +181,14 @@ impl Container<'_> {
         }
         words.extend(owned(&["--sentinel", "down-after-milliseconds", &name, &down_after]));
         words.extend(owned(&["--sentinel", "failover-timeout", &name, &failover_timeout]));
+        words.extend(self.option(&["--sentinel", "auth-pass", &name], &MASTER_PASSWORD));
+        words.extend(
+            self.option(&["--sentinel", "auth-user", &name], &["MASTER_USER", "PRIMARY_USER"]),
+        );
+        words.extend(self.option(&["--sentinel", "announce-ip"], &["SENTINEL_ANNOUNCE_IP"]));
+        words.extend(self.option(&["--sentinel", "announce-port"], &["SENTINEL_ANNOUNCE_PORT"]));
+        words.extend(self.option(&["--requirepass"], &["SENTINEL_PASSWORD"]));
+        words.extend(self.option(&["--port"], &["SENTINEL_PORT_NUMBER"]));
         words
     }
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::ComposeFile;
 use super::container::Container;
-use super::finder::{Finder, MIN_MASTERS};
+use super::defects::Defect;
+use super::finder::Finder;
 use super::process::{ServerCopy, processes};
 use super::reasons::nothing_found;
-use super::server::is_loopback;
 use crate::scenario::draft::Remarks;
 use crate::support::report::abbreviated_names;
 use engine::base::{Error, tr};
@@ -22,7 +22,18 @@ pub(super) struct ComposeDeployment<'a> {
     pub sentinels: Vec<(ServerCopy<'a>, Option<&'a str>)>,
     /// The other containers that set it up.
     pub helpers: Vec<&'a Container<'a>>,
+    /// Whether a process is told to reach another at an address other than a loopback one.
+    pub leaves_loopback: bool,
+    pub defects: Vec<Defect>,
     pub remarks: Remarks,
+}
+
+/// The address at which a process tells the others to reach it, where that is not its own.
+pub(super) struct Announcement<'a> {
+    pub host_setting: &'static str,
+    pub port_setting: &'static str,
+    pub host: Option<&'a str>,
+    pub port: Option<u16>,
 }
 
 impl<'a> ComposeDeployment<'a> {
@@ -30,78 +41,27 @@ impl<'a> ComposeDeployment<'a> {
         self.nodes.iter().chain(self.sentinels.iter().map(|(process, _)| process))
     }
 
-    /// Says why redis-cli would refuse to make a cluster of these nodes.
-    pub fn creation_warning(&self) -> Option<String> {
-        let standalone = self.nodes.iter().filter(|node| node.server.is_standalone());
-        let mut hosts: Vec<&str> = standalone.map(|node| node.host.as_str()).collect();
-        hosts.dedup();
-        if hosts.is_empty() && self.masters? >= MIN_MASTERS {
-            return None;
-        }
-        let reason = if hosts.is_empty() {
-            tr!("at least {MIN_MASTERS} masters", "至少有 {MIN_MASTERS} 个主节点")
-        } else {
-            let hosts = abbreviated_names(&hosts);
-            tr!("`cluster-enabled yes` on {hosts}", "在 {hosts} 上设置 `cluster-enabled yes`")
-        };
-        Some(tr!(
-            "The cluster would not start. To create it, redis-cli needs {reason}.",
-            "集群将无法创建，redis-cli 要求{reason}。"
-        ))
-    }
-
-    /// Says which containers tell the others to reach them at a loopback address.
-    pub fn loopback_warning(&self) -> Option<String> {
-        let mut hosts: Vec<&str> = Vec::new();
-        let mut setting = None;
-        for process in self.processes() {
-            // The containers that share a network may well reach each other there.
-            let is_apart = |other: &ServerCopy<'_>| {
-                other.host != process.host
-                    && !other.container.service.shares_network
-                    && !process.container.service.shares_network
-            };
-            if let Some((name, address)) = self.announcement(process)
-                && is_loopback(address)
-                && self.processes().any(is_apart)
-            {
-                hosts.push(&process.host);
-                setting.get_or_insert(format!("{name} {address}"));
-            }
-        }
-        hosts.dedup();
-        let setting = setting?;
-        let hosts = abbreviated_names(&hosts);
-        Some(tr!(
-            "Other containers cannot reach {hosts} at the address in `{setting}`, because each \
-             container has its own loopback. The scenario ignores this.",
-            "其他容器无法通过 `{setting}` 中的地址连上 {hosts}，因为每个容器都有自己的回环地址。\
-             场景中忽略了这一点。"
-        ))
-    }
-
-    /// Returns the setting that tells the others where to reach a process, and its address.
-    fn announcement(&self, process: &ServerCopy<'a>) -> Option<(&'a str, &'a str)> {
+    /// Returns what a process announces, or `None` if no other process has to discover it.
+    pub fn announcement(&self, process: &ServerCopy<'a>) -> Option<Announcement<'a>> {
         let server = process.server;
-        let (name, words) = if server.is_sentinel {
-            ("sentinel announce-ip", server.sentinel_lines("announce-ip").last())
+        let [host_setting, port_setting] = if server.is_sentinel {
+            ["announce-ip", "announce-port"]
         } else if self.masters.is_some() {
-            ("cluster-announce-ip", server.value("cluster-announce-ip"))
-        } else if !self.sentinels.is_empty() {
-            ("replica-announce-ip", server.value("replica-announce-ip"))
+            ["cluster-announce-ip", "cluster-announce-port"]
+        } else if process.is_replica() && !self.sentinels.is_empty() {
+            ["replica-announce-ip", "replica-announce-port"]
         } else {
             return None;
         };
-        if let Some([address, ..]) = words {
-            return Some((name, address));
-        }
-        // Bitnami's images take the setting from a variable.
-        let mut variables = process.container.service.environment.iter();
-        let (name, address) = variables.rfind(|(name, _)| name.ends_with("_ANNOUNCE_IP"))?;
-        Some((name, address))
+        let value = |name: &'static str| {
+            let of_sentinel = server.sentinel_lines(name).last().and_then(|words| words.first());
+            of_sentinel.map(String::as_str).or(server.word(name)).filter(|it| !it.is_empty())
+        };
+        let port = value(port_setting).and_then(|port| port.parse().ok()).filter(|&port| port != 0);
+        Some(Announcement { host_setting, port_setting, host: value(host_setting), port })
     }
 
-    fn has(&self, service: &str) -> bool {
+    pub fn has(&self, service: &str) -> bool {
         self.processes().any(|process| process.container.service.name == service)
     }
 }
@@ -117,9 +77,9 @@ pub(super) fn choose<'a>(
         |found: &ComposeDeployment<'_>| input.service.is_none_or(|name| found.has(name));
     // Services with a profile do not start by default, so they count only if they are needed.
     let by_default = all.iter().filter(|process| !process.container.service.has_profile);
-    let mut found = Finder::new(by_default.cloned().collect()).deployments(containers);
+    let mut found = Finder::new(containers, by_default.cloned().collect()).deployments();
     if !found.iter().any(is_wanted) {
-        found = Finder::new(all.clone()).deployments(containers);
+        found = Finder::new(containers, all.clone()).deployments();
     }
     let has_choice = found.len() > 1;
     let wanted = found.into_iter().rev().filter(is_wanted);

@@ -2,7 +2,7 @@
 
 use super::container::Container;
 use super::images::ImageKind;
-use super::placeholders::is_unknown;
+use super::placeholders::{UNKNOWN, is_unknown};
 use super::server::{ComposeAddress, Creation};
 use super::shell;
 use crate::scenario::MAX_NODES;
@@ -43,6 +43,7 @@ impl Container<'_> {
             ImageKind::Server => self.start_server(options),
             ImageKind::Stack => {
                 let file = self.path_if_exists("/redis-stack.conf");
+                let file = [file, owned(&["--protected-mode", "no"])].concat();
                 self.start_server(&[file, options.to_vec(), self.words_of("ARGS")].concat());
             }
             ImageKind::BitnamiServer | ImageKind::BitnamiCluster => {
@@ -76,7 +77,7 @@ impl Container<'_> {
             ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--appendonly", "yes"];
         let first = self.number("INITIAL_PORT", 7000);
         let nodes = self.start_many(first, nodes, &owned(&options));
-        self.creations.push(Creation { nodes, replicas: Some(replicas) });
+        self.creations.push(Creation::by_image(nodes, Some(replicas)));
     }
 
     fn start_client_libs_test(&mut self, options: &[String]) {
@@ -89,7 +90,7 @@ impl Container<'_> {
         let count = self.number("NODES", if is_cluster { 3 } else { 1 });
         let nodes = self.start_many(self.number("PORT", 3000), count, &words);
         if is_cluster {
-            self.creations.push(Creation { nodes, replicas: Some(self.number("REPLICAS", 0)) });
+            self.creations.push(Creation::by_image(nodes, Some(self.number("REPLICAS", 0))));
         }
     }
 
@@ -107,6 +108,13 @@ impl Container<'_> {
             addresses.push(ComposeAddress::read(&format!("localhost:{port}")));
         }
         addresses
+    }
+}
+
+impl Creation {
+    /// An image that creates its own cluster knows the password.
+    pub fn by_image(nodes: Vec<ComposeAddress>, replicas: Option<usize>) -> Creation {
+        Creation { nodes, replicas, password: Some(UNKNOWN.into()) }
     }
 }
 

@@ -3,24 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::container::Container;
+use super::defects::Defect;
 use super::deployment::ComposeDeployment;
-use super::process::{AddressMatch, ServerCopy};
-use super::server::{ComposeAddress, Creation, ServerConfig};
+use super::network::{Caller, Route};
+use super::placeholders::is_unknown;
+use super::process::{AddressMatch, ServerCopy, Upstream};
+use super::server::{ComposeAddress, Creation, ServerConfig, is_loopback};
 use crate::support::report::counted;
 use engine::base::tr;
+use engine::params::Config;
+use engine::redis::access::USER;
 
 /// `redis-cli --cluster create` refuses fewer masters.
 pub(super) const MIN_MASTERS: usize = 3;
 /// The budget that it takes to compare an address with one server.
 const MATCH_COST: usize = 8;
-
-/// How the master of a replica or sentinel was found.
-enum MasterSource {
-    Address,
-    /// The address is that of one of the master's replicas.
-    Chain,
-    Guess,
-}
 
 /// A replica or sentinel, with what it says about its master.
 struct MasterReference<'p, 'a> {
@@ -32,6 +29,7 @@ struct MasterReference<'p, 'a> {
 
 /// Groups servers and sentinels into deployments. A server is identified by its index in `servers`.
 pub(super) struct Finder<'a> {
+    containers: &'a [Container<'a>],
     servers: Vec<ServerCopy<'a>>,
     sentinels: Vec<ServerCopy<'a>>,
     /// The servers that belong to a cluster.
@@ -39,15 +37,15 @@ pub(super) struct Finder<'a> {
 }
 
 impl<'a> Finder<'a> {
-    pub fn new(processes: Vec<ServerCopy<'a>>) -> Finder<'a> {
+    pub fn new(containers: &'a [Container<'a>], processes: Vec<ServerCopy<'a>>) -> Finder<'a> {
         let (sentinels, servers): (Vec<_>, Vec<_>) =
             processes.into_iter().partition(|process| process.server.is_sentinel);
-        Finder { servers, sentinels, assigned: BTreeSet::new() }
+        Finder { containers, servers, sentinels, assigned: BTreeSet::new() }
     }
 
-    pub fn deployments(mut self, containers: &'a [Container<'a>]) -> Vec<ComposeDeployment<'a>> {
+    pub fn deployments(mut self) -> Vec<ComposeDeployment<'a>> {
         let mut found = Vec::new();
-        for container in containers {
+        for container in self.containers {
             for creation in &container.creations {
                 found.extend(self.created_cluster(container, creation));
             }
@@ -86,26 +84,62 @@ impl<'a> Finder<'a> {
         creation: &Creation,
     ) -> Option<ComposeDeployment<'a>> {
         let mut members = Vec::new();
-        let mut warnings = Vec::new();
         for address in &creation.nodes {
             let Some(i) = self.resolve(address, creator) else { continue };
-            warnings.extend(self.servers[i].wrong_port_warning(address));
             if !members.contains(&i) {
                 members.push(i);
             }
         }
         let mut cluster = if !members.is_empty() && members.len() == creation.nodes.len() {
-            let cluster = self.cluster(&members, creation.replicas)?;
-            warnings.extend(cluster.creation_warning());
+            let mut cluster = self.cluster(&members, creation.replicas)?;
+            cluster.defects = self.creation_defects(creator, creation, &cluster);
+            cluster.leaves_loopback = creation.nodes.iter().any(leaves_loopback);
             cluster
         } else {
             self.guessed_cluster(creation)?
         };
         cluster.helpers.push(creator);
-        for warning in warnings {
-            cluster.remarks.warn(warning);
-        }
         Some(cluster)
+    }
+
+    /// Returns the reasons for which redis-cli would not make a cluster of these nodes.
+    fn creation_defects(
+        &self,
+        container: &Container<'_>,
+        creation: &Creation,
+        cluster: &ComposeDeployment<'a>,
+    ) -> Vec<Defect> {
+        let caller = Caller { container, host: &container.service.name };
+        let creator = || caller.host.to_string();
+        let mut defects = Vec::new();
+        for (address, node) in creation.nodes.iter().zip(&cluster.nodes) {
+            let to = node.host.clone();
+            if lacks_password(creation, node) {
+                defects
+                    .push(Defect::CreationWithoutPassword { creator: creator(), to: to.clone() });
+            }
+            // The nodes meet at the addresses that redis-cli has.
+            let is_apart = node.namespace() != cluster.nodes[0].namespace();
+            match caller.route(address, node, self.containers) {
+                Route::Broken(defect) => defects.push(defect),
+                Route::Open if !(is_apart && is_loopback(&address.host)) => {}
+                Route::Open | Route::OwnLoopback => {
+                    let address = address.shown();
+                    defects.push(Defect::CreationOnLoopback { creator: creator(), address, to });
+                }
+            }
+        }
+        let standalone =
+            cluster.nodes.iter().filter(|n| n.is_certain() && n.server.is_standalone());
+        let mut hosts = Vec::from_iter(standalone.map(|node| node.host.clone()));
+        hosts.dedup();
+        if !hosts.is_empty() {
+            defects.push(Defect::NotClusterNodes(hosts));
+        }
+        if cluster.masters < Some(MIN_MASTERS) {
+            defects.push(Defect::TooFewMasters { creator: creator() });
+        }
+        defects
     }
 
     /// Returns a cluster of the servers that may be nodes, if addresses do not tell them apart.
@@ -163,33 +197,47 @@ impl<'a> Finder<'a> {
             let exact = address.as_ref().and_then(|at| self.resolve(at, process.container));
             let top = exact.and_then(|server| self.top_master(server));
             let Some(master) = top.or(likely) else { continue };
-            let source = if exact == Some(master) {
-                MasterSource::Address
-            } else if top.is_some() {
-                MasterSource::Chain
-            } else {
-                MasterSource::Guess
-            };
+            let target = &self.servers[top.and(exact).unwrap_or(master)];
             let deployment = found.entry(master).or_insert_with(|| ComposeDeployment {
                 nodes: vec![self.servers[master].clone()],
                 ..ComposeDeployment::default()
             });
-            if process.server.is_sentinel {
-                deployment.sentinels.push((process.clone(), name));
-            } else {
-                deployment.nodes.push(process.clone());
+            let mut process = process.clone();
+            if target.master.is_some() {
+                process.upstream =
+                    Upstream::Replica { host: target.host.clone(), port: target.port };
             }
-            if let Some(server) = exact
-                && let Some(address) = &address
-                && let Some(warning) = self.servers[server].wrong_port_warning(address)
+            let route = |address| process.as_caller().route(address, target, self.containers);
+            match address.as_ref().map_or(Route::Open, route) {
+                Route::Broken(defect) => deployment.defects.push(defect),
+                Route::OwnLoopback => {
+                    let port = address.as_ref().and_then(|it| it.port);
+                    process.upstream =
+                        Upstream::OwnLoopback { port: port.unwrap_or(Config::default().port) };
+                }
+                Route::Open if top.is_some() => {}
+                Route::Open => {
+                    deployment.remarks.assume(guess(&process, address.as_ref(), &target.host))
+                }
+            }
+            deployment.leaves_loopback |= address.as_ref().is_some_and(leaves_loopback);
+            if !process.server.is_sentinel {
+                deployment.nodes.push(process);
+                continue;
+            }
+            if let (Some((first, Some(usual))), Some(name)) = (deployment.sentinels.first(), name)
+                && *usual != name
+                && first.host != process.host
+                && !is_unknown(usual)
+                && !is_unknown(name)
+                && top.is_some()
             {
-                deployment.remarks.warn(warning);
+                let first = first.host.clone();
+                deployment
+                    .defects
+                    .push(Defect::DifferentMasterNames { first, second: process.host.clone() });
             }
-            if let Some(assumption) =
-                assumption(process, address, source, &self.servers[master].host)
-            {
-                deployment.remarks.assume(assumption);
-            }
+            deployment.sentinels.push((process, name));
         }
         found.into_values().collect()
     }
@@ -239,34 +287,39 @@ impl<'a> Finder<'a> {
     }
 }
 
-/// Says why a replica or sentinel was given this master, unless its address says so.
-fn assumption(
-    process: &ServerCopy<'_>,
-    address: Option<ComposeAddress>,
-    source: MasterSource,
-    master: &str,
-) -> Option<String> {
-    let is_computed = address.as_ref().is_some_and(ComposeAddress::is_computed);
-    Some(match (source, address.map(|address| address.shown())) {
-        (MasterSource::Address, _) => return None,
-        (MasterSource::Chain, Some(address)) => tr!(
-            "{master} takes the place of its replica {address} as a master.",
-            "以从节点 {address} 为主节点的配置，改为直接指向 {master}。"
-        ),
+fn leaves_loopback(address: &ComposeAddress) -> bool {
+    !is_loopback(&address.host) && !is_unknown(&address.host)
+}
+
+/// Returns whether redis-cli is known not to have the password of a node.
+fn lacks_password(creation: &Creation, node: &ServerCopy<'_>) -> bool {
+    let Some(required) = node.server.word("requirepass").filter(|it| !it.is_empty()) else {
+        return false;
+    };
+    let may_match = |given: &String| given == required || is_unknown(given) || is_unknown(required);
+    node.has_known_logins()
+        && node.server.line(USER).is_none()
+        && !creation.password.as_ref().is_some_and(may_match)
+}
+
+/// Says why a replica or sentinel was given this master, although no address says so.
+fn guess(process: &ServerCopy<'_>, address: Option<&ComposeAddress>, master: &str) -> String {
+    let is_computed = address.is_some_and(ComposeAddress::is_computed);
+    match address.map(ComposeAddress::shown) {
         _ if is_computed => tr!(
             "The address that a script computes is that of {master}.",
             "脚本算出的地址是 {master} 的地址。"
         ),
-        (_, Some(address)) => {
+        Some(address) => {
             tr!("`{address}` is the address of {master}.", "`{address}` 是 {master} 的地址。")
         }
-        (_, None) if process.server.is_sentinel => tr!(
+        None if process.server.is_sentinel => tr!(
             "The sentinels monitor {master}. Their settings are not known.",
             "哨兵监控的是 {master}，但不知道它们的设置。"
         ),
-        (_, None) => tr!(
+        None => tr!(
             "Services that are named like replicas are replicas of {master}.",
             "名字像从节点的服务是 {master} 的从节点。"
         ),
-    })
+    }
 }

@@ -103,6 +103,17 @@ impl Image {
         self.kind == ImageKind::BitnamiSentinel
     }
 
+    pub fn is_bitnami(&self) -> bool {
+        use ImageKind::{BitnamiCluster, BitnamiSentinel, BitnamiServer};
+        matches!(self.kind, BitnamiServer | BitnamiSentinel | BitnamiCluster)
+    }
+
+    /// Returns whether its servers may load modules without being told to.
+    pub fn has_modules(&self) -> bool {
+        let is_redis_8 = !self.is_valkey() && self.major_version().is_none_or(|major| major >= 8);
+        is_redis_8 || self.kind == ImageKind::Stack || self.name.contains("bundle")
+    }
+
     pub fn is_bitnami_cluster(&self) -> bool {
         self.kind == ImageKind::BitnamiCluster
     }

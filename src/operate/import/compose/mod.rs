@@ -4,15 +4,20 @@
 //! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
 //! works out which servers it would start, from its Dockerfile, its image (`entrypoint`) and its
 //! scripts (`shell`). `startup` checks that they would start. `finder` finds out which servers
-//! form a `deployment`, and `translate` makes the draft. Start with [`read`].
+//! form a `deployment`. `network` and `storage` find the `defects` that no scenario can have, and
+//! `translate` makes the draft, with every other mistake in it. Start with [`read`].
 
+mod addressing;
 mod bitnami;
 mod container;
+mod credentials;
+mod defects;
 mod deployment;
 mod dockerfile;
 mod entrypoint;
 mod finder;
 mod images;
+mod network;
 mod placeholders;
 mod process;
 mod reasons;
@@ -22,6 +27,7 @@ mod service;
 mod settings;
 mod shell;
 mod startup;
+mod storage;
 mod translate;
 mod variables;
 mod yaml;
@@ -73,7 +79,8 @@ pub(crate) fn is_compose(text: &str) -> bool {
 /// Translates a compose file.
 ///
 /// # Errors
-/// If it is not valid, exceeds a limit, or has neither a cluster nor a master with replicas.
+/// If it is not valid, exceeds a limit, has neither a cluster nor a master with replicas, or has
+/// a mistake that cannot be simulated.
 pub(crate) fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
     let mut project = Project {
         dir: input.dir.to_path_buf(),
@@ -123,12 +130,20 @@ impl Project {
         let containers: Vec<_> =
             services.iter().map(|service| container::start(self, service)).collect();
         remarks.append(self.unreadable.take());
-        startup::check(&containers, &mut remarks);
+        let refusals = startup::check(&containers, &mut remarks);
         let chosen = deployment::choose(&containers, input, &mut remarks);
         let deployment = chosen.map_err(|error| match remarks.warnings().first() {
             Some(likely_cause) => Error::new(likely_cause.as_str()).and(error),
             None => error,
         })?;
+        let refusals =
+            refusals.into_iter().filter(|it| it.services.iter().any(|name| deployment.has(name)));
+        let found = [
+            deployment.defects.clone(),
+            network::defects(&deployment),
+            storage::defects(&deployment),
+        ];
+        Error::check_all(refusals.map(|it| it.error).chain(defects::errors(&found.concat())))?;
         Ok(translate::draft(&deployment, input.version, remarks))
     }
 
@@ -189,15 +204,17 @@ impl Project {
     }
 
     /// Returns the text of a file, unless it is missing or is not an ordinary text file. Lookalikes
-    /// become ASCII, which is safe because neither passwords nor keys are translated.
+    /// become ASCII, which is safe because passwords are only compared with each other.
     fn read(&self, path: &Path) -> Option<String> {
         if !path.is_file() || self.budget.is_spent() {
             return None;
         }
         let bytes = files::read_bytes(path, MAX_BYTES).ok()?;
         self.budget.spend(bytes.len());
-        let text = files::decode_text(bytes).ok()?.text;
-        self.warn_of_lookalike(&path.display().to_string(), &text);
+        let name = path.display().to_string();
+        let warn = |error: Error| self.unreadable.borrow_mut().warn(error.at(&name).to_string());
+        let text = files::decode_text(bytes).map_err(warn).ok()?.text;
+        self.warn_of_lookalike(&name, &text);
         Some(lookalike::plain(&text).replace("\r\n", "\n"))
     }
 
@@ -253,7 +270,7 @@ services:
         conf() { printf '%s\n' "port $$1" "hz $$((5 * 2))" > "$$1.conf"; }
         for port in {7000..7001} `seq 7002 7002`; do
           conf $$port && sed -i 's/^hz .*/cluster-enabled yes/' $$port.conf
-          case $$port in 1|2) exit ;; *) (redis-server $$port.conf &) ;; esac
+          case $$port in 1|2) exit ;; *) (redis-server $$port.conf --dir $$port &) ;; esac
         done
         if [ -z "$${X:=}" ]; then cat <<'EOF' | sh 2>&1
         redis-cli --cluster create localhost:7000 localhost:7001 localhost:7002

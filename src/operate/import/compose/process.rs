@@ -1,10 +1,12 @@
 //! The servers and sentinels of all containers, with the names by which they are reached.
 
 use super::container::Container;
+use super::network::Caller;
+use super::placeholders::is_unknown;
 use super::server::{ComposeAddress, ServerConfig, is_loopback};
 use crate::scenario::MAX_NODES;
 use crate::support::report::grouped;
-use engine::base::{Error, error, tr};
+use engine::base::{Error, error};
 
 /// One running server or sentinel.
 #[derive(Clone)]
@@ -17,6 +19,21 @@ pub(super) struct ServerCopy<'a> {
     pub master: Option<ComposeAddress>,
     /// Its other host names and addresses.
     pub names: Vec<&'a str>,
+    pub upstream: Upstream,
+}
+
+/// What a replica follows, or a sentinel monitors.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Upstream {
+    /// The master of its deployment.
+    Master,
+    Replica {
+        host: String,
+        port: Option<u16>,
+    },
+    OwnLoopback {
+        port: u16,
+    },
 }
 
 /// A way in which an address can denote a server.
@@ -67,7 +84,7 @@ impl ServerCopy<'_> {
         }
     }
 
-    fn has_name_like(&self, host: &str) -> bool {
+    pub fn has_name_like(&self, host: &str) -> bool {
         let short = host.split('.').next().unwrap_or(host);
         // Compose puts the project's name before those of containers.
         let numbered = short.replace('_', "-");
@@ -87,20 +104,41 @@ impl ServerCopy<'_> {
         self.master.is_some() || self.server.is_incomplete && self.is_called(["slave", "replica"])
     }
 
-    /// Returns a warning if an address has this server's name, but a port on which it does not
-    /// listen.
-    pub fn wrong_port_warning(&self, address: &ComposeAddress) -> Option<String> {
-        let port = self.port?;
-        let is_named = self.container.service.addresses.contains(&address.host);
-        if !is_named || address.port? == port || self.server.value("tls-port").is_some() {
-            return None;
-        }
-        let host = &self.host;
-        let address = address.shown();
-        Some(tr!(
-            "`{address}` cannot be reached, because {host} listens on port {port}.",
-            "`{address}` 无法连接，因为 {host} 监听的是端口 {port}。"
-        ))
+    pub fn as_caller(&self) -> Caller<'_> {
+        Caller { container: self.container, host: &self.host }
+    }
+
+    /// Returns a name that is the same for the processes that share a loopback interface.
+    pub fn namespace(&self) -> &str {
+        self.container.service.namespace(&self.host)
+    }
+
+    /// Returns its port, if it is known to have no other one for TLS.
+    pub fn plain_port(&self) -> Option<u16> {
+        let has_tls = self.server.value("tls-port").is_some()
+            || self.container.setting(&["TLS_ENABLED", "SENTINEL_TLS_ENABLED"]).is_some();
+        self.port.filter(|_| !has_tls && self.is_certain())
+    }
+
+    /// Returns whether all of its configuration has been read.
+    pub fn is_certain(&self) -> bool {
+        let container = self.container;
+        !self.server.is_incomplete
+            && !container.is_uncertain
+            && container.service.missing.is_empty()
+    }
+
+    pub fn has_known_logins(&self) -> bool {
+        self.is_certain() && !self.server.has_unknown_users
+    }
+
+    /// Returns whether a sentinel accepts host names, or may do so.
+    pub fn resolves_hostnames(&self) -> bool {
+        let value =
+            self.server.sentinel_lines("resolve-hostnames").last().and_then(|it| it.first());
+        value.is_some_and(|value| value.eq_ignore_ascii_case("yes") || is_unknown(value))
+            || self.container.image.is_before_6_2()
+            || !self.is_certain()
     }
 }
 
@@ -143,6 +181,7 @@ pub(super) fn processes<'a>(
                     port,
                     master: server.master(),
                     names,
+                    upstream: Upstream::Master,
                 });
             }
         }
@@ -154,7 +193,7 @@ pub(super) fn processes<'a>(
 fn names_of<'a>(container: &Container<'a>, server: &'a ServerConfig) -> Vec<&'a str> {
     let mut names: Vec<&str> = container.service.addresses.iter().map(String::as_str).collect();
     for name in ["cluster-announce-ip", "cluster-announce-hostname", "replica-announce-ip"] {
-        names.extend(server.value(name).and_then(<[String]>::first).map(String::as_str));
+        names.extend(server.word(name));
     }
     names
 }

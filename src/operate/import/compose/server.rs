@@ -1,10 +1,13 @@
 //! A server or sentinel that a container starts, with the lines of its configuration.
 
 use super::container::Container;
+use super::entrypoint::owned;
 use super::placeholders::{is_empty, is_unknown, shown};
 use super::{ExpansionBudget, MAX_DEPTH};
+use engine::base::tr;
 use engine::params::{Config, SENTINEL_PORT, directive};
-use engine::resp::split_args;
+use engine::redis::access::USER;
+use engine::resp::{quote_if_needed, split_args};
 
 /// A line of redis.conf, or an option of the server.
 #[derive(Clone, Debug)]
@@ -15,6 +18,16 @@ pub(super) struct ConfigLine {
 }
 
 impl ConfigLine {
+    pub fn new(name: &str, value: &str) -> ConfigLine {
+        ConfigLine { name: name.into(), arguments: vec![value.into()] }
+    }
+
+    /// Returns it as a line of a file.
+    pub fn text(&self) -> String {
+        let words = [&self.name].into_iter().chain(&self.arguments);
+        Vec::from_iter(words.map(|word| quote_if_needed(word))).join(" ")
+    }
+
     /// Returns whether it is this directive without any argument.
     fn is_bare(&self, name: &str) -> bool {
         self.name == name && self.arguments.is_empty()
@@ -28,8 +41,14 @@ pub(super) struct ServerConfig {
     /// The lines that cannot be split into words, because of their quotes.
     pub unbalanced_lines: Vec<String>,
     pub is_sentinel: bool,
-    /// Whether it is started with a configuration file.
-    pub has_file: bool,
+    /// The absolute path of its configuration file.
+    pub file: Option<String>,
+    /// The working directory in which it is started.
+    pub start_dir: String,
+    /// The reasons for which it would not start, apart from those in its lines.
+    pub refusals: Vec<String>,
+    /// Whether its `aclfile` is missing.
+    pub has_unknown_users: bool,
     /// Whether one of its configuration files is missing.
     pub is_incomplete: bool,
 }
@@ -47,6 +66,8 @@ pub(super) struct Creation {
     pub nodes: Vec<ComposeAddress>,
     /// The number of replicas per master, if it is known.
     pub replicas: Option<usize>,
+    /// The default user's password, if redis-cli has one. It may be unknown.
+    pub password: Option<String>,
 }
 
 pub(super) fn is_loopback(host: &str) -> bool {
@@ -82,7 +103,10 @@ impl ServerConfig {
             lines: Vec::new(),
             unbalanced_lines: Vec::new(),
             is_sentinel: false,
-            has_file: true,
+            file: None,
+            start_dir: String::new(),
+            refusals: Vec::new(),
+            has_unknown_users: true,
             is_incomplete: true,
         }
     }
@@ -113,12 +137,25 @@ impl ServerConfig {
         Some(ConfigLine { name, arguments: words.collect() })
     }
 
-    /// Returns the arguments of the last line with this directive, or with its alias.
-    pub fn value(&self, name: &str) -> Option<&[String]> {
+    /// Returns the last line with this directive, or with its alias.
+    pub fn line(&self, name: &str) -> Option<&ConfigLine> {
         let alias = directive(name).and_then(|directive| directive.alias);
-        let line =
-            self.lines.iter().rfind(|line| line.name == name || Some(&*line.name) == alias)?;
-        Some(&line.arguments)
+        let valkeys = name.replace("master", "primary");
+        let is_it = |own: &str| own == name || own == valkeys || Some(own) == alias;
+        self.lines.iter().rfind(|line| is_it(&line.name))
+    }
+
+    pub fn value(&self, name: &str) -> Option<&[String]> {
+        Some(&self.line(name)?.arguments)
+    }
+
+    /// Returns the first argument of a directive.
+    pub fn word(&self, name: &str) -> Option<&str> {
+        self.value(name)?.first().map(String::as_str)
+    }
+
+    pub fn is_on(&self, name: &str) -> bool {
+        matches!(self.value(name), Some([yes]) if yes.eq_ignore_ascii_case("yes"))
     }
 
     /// Returns the port for clients, if it is known.
@@ -136,7 +173,7 @@ impl ServerConfig {
     }
 
     pub fn is_cluster_node(&self) -> bool {
-        matches!(self.value("cluster-enabled"), Some([yes]) if yes.eq_ignore_ascii_case("yes"))
+        self.is_on("cluster-enabled")
     }
 
     /// Returns whether it is certainly no node of a cluster.
@@ -173,15 +210,21 @@ impl Container<'_> {
             return;
         }
         server.is_sentinel = options.iter().any(|line| line.name == "sentinel");
-        server.has_file = file.is_some();
+        server.file = file.map(|path| self.absolute(path));
+        server.start_dir = self.dir.clone();
+        // The other images are built with protected mode off, and sentinels turn it off.
+        if self.image.is_bitnami() && !server.is_sentinel {
+            server.lines.push(ConfigLine::new("protected-mode", "yes"));
+        }
         // As an option, `--save` needs no value.
         for line in options.iter_mut().filter(|line| line.is_bare("save")) {
             line.arguments.push(String::new());
         }
         if let Some(path) = file {
-            options.insert(0, ConfigLine { name: "include".into(), arguments: vec![path.clone()] });
+            options.insert(0, ConfigLine::new("include", path));
         }
         self.add_lines(&mut server, options);
+        self.add_acl_file(&mut server);
         self.project.budget.spend(server.cost());
         if server.port().is_none_or(|port| self.ports.insert(port)) {
             self.servers.push(server);
@@ -211,6 +254,32 @@ impl Container<'_> {
             }
         }
         (file, options)
+    }
+
+    /// Adds the users of `aclfile` as `user` lines.
+    fn add_acl_file(&mut self, server: &mut ServerConfig) {
+        let Some(path) = server.word("aclfile").filter(|path| !path.is_empty()) else { return };
+        let dir = server.word("dir").filter(|_| !path.starts_with('/'));
+        let text = self.read_required(&dir.map_or(path.into(), |dir| format!("{dir}/{path}")));
+        if server.line(USER).is_some() {
+            server.refusals.push(tr!(
+                "It has both `user` lines and an `aclfile`. Use only one of them.",
+                "它同时有 `user` 配置行和 `aclfile`，只能保留其中一种。"
+            ));
+        }
+        let Some(text) = text else {
+            server.has_unknown_users = true;
+            return;
+        };
+        let mut users: Vec<Vec<&str>> =
+            text.lines().map(|it| it.split_whitespace().collect()).collect();
+        // The file replaces the default user and its `requirepass`, even if it lacks that user.
+        if !users.iter().any(|words| words.starts_with(&[USER, "default"])) {
+            users.push(vec![USER, "default", "on", "nopass", "~*", "&*", "+@all"]);
+        }
+        for words in users.iter().filter(|words| words.first() == Some(&USER)) {
+            server.lines.push(ConfigLine { name: USER.into(), arguments: owned(&words[1..]) });
+        }
     }
 
     /// Adds lines to a configuration, with the lines of each file in place of its `include`.

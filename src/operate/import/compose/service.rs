@@ -30,15 +30,56 @@ pub(super) struct ComposeService {
     pub working_dir: Option<String>,
     /// The paths in the container, each with what is there.
     pub mounts: Vec<(String, MountSource)>,
+    pub volumes: Vec<Volume>,
     /// The host names and addresses by which other containers reach it.
     pub addresses: Vec<String>,
-    /// Whether it uses the network of the host or of another container.
-    pub shares_network: bool,
+    /// Those of `addresses` that exist in only one network.
+    pub aliases: Vec<Alias>,
+    pub network_mode: NetworkMode,
+    /// Empty on the network of the host.
+    pub networks: Vec<String>,
+    /// Whether it may reach hosts that are not in the file by a plain name.
+    pub knows_other_hosts: bool,
     pub published: Vec<PortMapping>,
     /// The number of containers, if it is given.
     pub copies: Option<usize>,
     pub has_profile: bool,
     pub restarts: bool,
+}
+
+impl ComposeService {
+    /// Returns a name that is the same for the containers that share a loopback interface.
+    /// `container` is the name of one of the service's own.
+    pub fn namespace<'a>(&'a self, container: &'a str) -> &'a str {
+        match &self.network_mode {
+            NetworkMode::Own => container,
+            NetworkMode::Host => "",
+            NetworkMode::Joins(service) => service,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum NetworkMode {
+    #[default]
+    Own,
+    Host,
+    Joins(String),
+}
+
+/// A host name or static IP address in one network.
+#[derive(Clone, Debug)]
+pub(super) struct Alias {
+    pub network: String,
+    pub address: String,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Volume {
+    pub target: String,
+    /// Its folder or name on the host, if all containers that mount it get the same files.
+    pub source: Option<PathBuf>,
+    pub is_read_only: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -92,6 +133,7 @@ pub(super) fn read_all(
         }
     }
     add_link_aliases(&mut services, definitions);
+    share_networks(&mut services);
     share_builds(&mut services);
     let includes = (*file.get("include") != Yaml::Null).then_some("`include`");
     let overrides = OVERRIDES.into_iter().find(|name| project.dir.join(name).is_file());
@@ -119,6 +161,29 @@ fn add_link_aliases(services: &mut [ComposeService], definitions: &[(String, Yam
                 service.addresses.push(alias.into());
             }
         }
+    }
+}
+
+/// Puts services without networks into the default one, or into those of the service they join.
+fn share_networks(services: &mut [ComposeService]) {
+    for service in services.iter_mut() {
+        if service.networks.is_empty() && service.network_mode == NetworkMode::Own {
+            service.networks.push("default".into());
+        }
+    }
+    for i in 0..services.len() {
+        let NetworkMode::Joins(name) = &services[i].network_mode else { continue };
+        let Some(owner) = services.iter().find(|it| it.addresses.contains(name)).cloned() else {
+            services[i].knows_other_hosts = true;
+            continue;
+        };
+        let service = &mut services[i];
+        service.network_mode = NetworkMode::Joins(owner.namespace(&owner.name).into());
+        service.addresses.extend(owner.addresses);
+        service.aliases = owner.aliases;
+        service.networks = owner.networks;
+        service.published = owner.published;
+        service.knows_other_hosts = owner.knows_other_hosts;
     }
 }
 
@@ -173,7 +238,8 @@ impl ServiceReader<'_> {
         self.lifecycle(service, own);
         self.volumes(service, own);
         self.configs_and_secrets(service, own);
-        network(service, own);
+        self.networks(service, own);
+        published_ports(service, own);
         Ok(())
     }
 
@@ -252,15 +318,25 @@ impl ServiceReader<'_> {
             let source = volume.get("source").text().or(parts.next());
             let target = volume.get("target").text().or(parts.next());
             let Some((source, target)) = source.zip(target) else { continue };
+            let definition = self.file.get("volumes").get(source);
             // A named volume is a folder of the host only if it is bound to one.
-            let source = match self.file.get("volumes").get(source).get("driver_opts") {
+            let folder = match definition.get("driver_opts") {
                 Yaml::Null if !source.contains(['/', '.']) => None,
                 Yaml::Null => Some(source),
                 options => options.get("device").text(),
             };
-            if let Some(path) = source {
+            if let Some(path) = folder {
                 service.mounts.push((target.into(), MountSource::Path(self.path(path))));
             }
+            let subpath = volume.get("volume").get("subpath").text().unwrap_or("");
+            let source = folder.map_or(format!("volume:{source}").into(), |path| self.path(path));
+            // In a swarm, each machine has its own volumes, and a name may be a template.
+            let is_own = *own.get("deploy").get("placement") != Yaml::Null
+                || definition.get("name").text().is_some_and(|name| name.contains("{{"));
+            let is_read_only = volume.get("read_only").text() == Some("true")
+                || parts.any(|options| options.split(',').any(|option| option == "ro"));
+            let source = (!is_own).then(|| source.join(subpath));
+            service.volumes.push(Volume { target: target.into(), source, is_read_only });
         }
     }
 
@@ -275,6 +351,10 @@ impl ServiceReader<'_> {
                 }
                 let file =
                     definition.get("file").text().map(|file| MountSource::Path(self.path(file)));
+                if file.is_some() {
+                    let target = target.display().to_string();
+                    service.volumes.push(Volume { target, source: None, is_read_only: true });
+                }
                 let content = definition.get("content").text();
                 let source = content.map(|text| MountSource::Text(format!("{text}\n"))).or(file);
                 if let Some(source) = source {
@@ -282,6 +362,43 @@ impl ServiceReader<'_> {
                 }
             }
         }
+    }
+
+    fn networks(&self, service: &mut ComposeService, own: &Yaml) {
+        for key in ["container_name", "hostname"] {
+            service.addresses.extend(own.get(key).texts().map(String::from));
+        }
+        let listed = own.get("networks").texts().map(|key| (key, &Yaml::Null));
+        let mapped = own.get("networks").entries().iter().map(|(key, it)| (key.as_str(), it));
+        for (key, settings) in listed.chain(mapped) {
+            let definition = self.file.get("networks").get(key);
+            let network = definition.get("name").text().filter(|_| key != "default").unwrap_or(key);
+            service.networks.push(network.into());
+            for kind in ["aliases", "ipv4_address", "ipv6_address"] {
+                for address in settings.get(kind).texts() {
+                    service.addresses.push(address.into());
+                    service
+                        .aliases
+                        .push(Alias { network: network.into(), address: address.into() });
+                }
+            }
+        }
+        match own.get("network_mode").text().or(own.get("net").text()) {
+            Some("host") => service.network_mode = NetworkMode::Host,
+            Some("bridge") => service.networks.push("bridge".into()),
+            Some("none") => service.networks.push(format!("none:{}", service.name)),
+            mode => {
+                if let Some((_, other)) = mode.and_then(|mode| mode.split_once(':')) {
+                    service.network_mode = NetworkMode::Joins(other.into());
+                }
+            }
+        }
+        let networks = self.file.get("networks").entries();
+        service.knows_other_hosts |=
+            networks.iter().any(|(_, it)| *it.get("external") != Yaml::Null)
+                || ["extra_hosts", "external_links", "dns", "dns_search"]
+                    .into_iter()
+                    .any(|key| *own.get(key) != Yaml::Null);
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -295,15 +412,7 @@ impl ServiceReader<'_> {
     }
 }
 
-fn network(service: &mut ComposeService, own: &Yaml) {
-    let mut addresses = vec![own.get("container_name"), own.get("hostname")];
-    for (_, network) in own.get("networks").entries() {
-        addresses.extend(["aliases", "ipv4_address", "ipv6_address"].map(|key| network.get(key)));
-    }
-    service.addresses.extend(addresses.into_iter().flat_map(Yaml::texts).map(String::from));
-    if let Some(mode) = own.get("network_mode").text() {
-        service.shares_network = !matches!(mode, "bridge" | "default" | "none");
-    }
+fn published_ports(service: &mut ComposeService, own: &Yaml) {
     for port in own.get("ports").items() {
         let mut parts = port.text().unwrap_or_default().trim_end_matches("/tcp").rsplit(':');
         let inner = port.get("target").text().or(parts.next()).and_then(|p| p.parse().ok());

@@ -1,6 +1,7 @@
 //! Reads the variables with which images are configured, such as `REDIS_PORT_NUMBER`.
 
 use super::container::Container;
+use super::placeholders::UNKNOWN;
 
 impl Container<'_> {
     /// Returns the first of the variables that is set, with the prefix `REDIS_` or `VALKEY_`.
@@ -11,6 +12,22 @@ impl Container<'_> {
 
     pub fn setting_or(&self, names: &[&str], default: &str) -> String {
         self.setting(names).unwrap_or_else(|| default.into())
+    }
+
+    /// Returns a setting that is not empty. It may be in the file that `NAME_FILE` names.
+    pub fn given(&self, names: &[&str]) -> Option<String> {
+        let path = names.iter().find_map(|name| self.setting(&[&format!("{name}_FILE")]));
+        let value = match path.filter(|path| !path.is_empty()) {
+            Some(path) => Some(self.read(&path).map_or(UNKNOWN.into(), |it| it.trim_end().into())),
+            None => self.setting(names),
+        };
+        value.filter(|value| !value.is_empty())
+    }
+
+    /// Returns the words of an option, followed by a setting. Without the setting, returns none.
+    pub fn option(&self, words: &[&str], names: &[&str]) -> Vec<String> {
+        let Some(value) = self.given(names) else { return Vec::new() };
+        words.iter().map(|word| word.to_string()).chain([value]).collect()
     }
 
     pub fn is_enabled(&self, name: &str, default: &str) -> bool {

@@ -8,10 +8,12 @@ use super::placeholders::is_unknown;
 use super::server::{ConfigLine, ServerConfig};
 use crate::scenario::draft::Remarks;
 use crate::support::report::{abbreviated_names, reported_by};
-use engine::base::tr;
+use engine::base::{Error, tr};
 use engine::params::sentinel::is_subdirective;
-use engine::params::{ConfError, any_directive, parse_conf, parse_sentinel_conf, strange_to};
-use engine::redis::{access::RENAME_COMMAND, renamed::Renamed};
+use engine::params::{
+    ConfError, LOAD_MODULE, any_directive, parse_conf, parse_sentinel_conf, strange_to,
+};
+use engine::redis::access::{Access, RENAME_COMMAND, USER};
 use engine::resp::quote_if_needed;
 
 /// Warnings are given in this order.
@@ -21,71 +23,97 @@ enum StartCertainty {
     MayFail,
 }
 
-/// Warns once about each reason for which a server would not start.
-pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
-    let mut found: BTreeMap<(StartCertainty, String), Vec<&str>> = BTreeMap::new();
-    for container in containers {
-        for server in &container.servers {
-            let is_guess =
-                container.is_uncertain || server.is_incomplete || !container.image.is_known();
-            let certainty = if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
-            let mut reasons = parse_errors(container, server);
-            reasons.extend(failures(container, server));
-            for reason in reasons {
-                found.entry((certainty, reason)).or_default().push(&container.service.name);
-            }
-        }
-    }
-    for ((certainty, reason), mut services) in found {
-        services.dedup();
-        let services = abbreviated_names(&services);
-        remarks.warn(match certainty {
-            StartCertainty::Fails => {
-                tr!("{services} would not start. {reason}", "{services} 将无法启动。{reason}")
-            }
-            StartCertainty::MayFail => {
-                tr!("{services} may not start. {reason}", "{services} 可能无法启动。{reason}")
-            }
-        });
-        remarks.assume(tr!(
-            "All servers start, with defaults in place of rejected settings.",
-            "所有服务器都能启动，被拒绝的设置改用默认值。"
-        ));
+/// A reason for which a server would not start.
+struct Failure {
+    reason: String,
+    /// Whether it is about a name that a module or a later release may define.
+    is_unknown_name: bool,
+}
+
+impl Failure {
+    fn certain(reason: String) -> Failure {
+        Failure { reason, is_unknown_name: false }
     }
 }
 
-/// Returns the reasons for which a server would not start, although its configuration may parse.
-fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
-    let mut failures = Vec::new();
-    let ImageVersion { version, is_named } = container.image.version();
-    let mut renamed = Renamed::default();
-    for ConfigLine { name, arguments } in &server.lines {
-        if is_named && let Some(why) = strange_to(version.release(), name) {
-            failures.push(tr!(
-                "{version} does not know `{name}`: {why}.",
-                "{version} 不认识 `{name}`：{why}。"
-            ));
-        }
-        if name == RENAME_COMMAND
-            && let [old, new] = arguments.as_slice()
-            && !is_unknown(old)
-            && !is_unknown(new)
-            && let Err(message) = renamed.rename(old, new)
-        {
-            failures.push(reported_by("Redis", message));
+/// The services that would certainly not start for one reason.
+pub(super) struct Refusal<'a> {
+    pub services: Vec<&'a str>,
+    pub error: Error,
+}
+
+/// Warns once about each reason for which a server would not start, and returns the certain ones.
+pub(super) fn check<'a>(containers: &[Container<'a>], remarks: &mut Remarks) -> Vec<Refusal<'a>> {
+    let mut found: BTreeMap<(StartCertainty, String), Vec<&str>> = BTreeMap::new();
+    for container in containers {
+        let image = &container.image;
+        for server in &container.servers {
+            let is_guess = container.is_uncertain || server.is_incomplete || !image.is_known();
+            let may_know_more = image.has_modules()
+                || !image.version().is_named
+                || server.line(LOAD_MODULE).is_some();
+            for failure in
+                parse_errors(container, server).into_iter().chain(failures(container, server))
+            {
+                let is_guess = is_guess || failure.is_unknown_name && may_know_more;
+                let certainty =
+                    if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
+                found.entry((certainty, failure.reason)).or_default().push(&container.service.name);
+            }
         }
     }
-    if server.is_sentinel && !server.has_file && !container.image.writes_sentinel_conf() {
-        failures.push(tr!(
+    let mut refusals = Vec::new();
+    for ((certainty, reason), mut services) in found {
+        services.dedup();
+        let names = abbreviated_names(&services);
+        if certainty == StartCertainty::Fails {
+            let warning = tr!("{names} would not start. {reason}", "{names} 将无法启动。{reason}");
+            refusals.push(Refusal { services, error: Error::new(warning.as_str()) });
+            remarks.warn(warning);
+        } else {
+            remarks.warn(tr!("{names} may not start. {reason}", "{names} 可能无法启动。{reason}"));
+            remarks.assume(tr!(
+                "All servers start, with defaults in place of rejected settings.",
+                "所有服务器都能启动，被拒绝的设置改用默认值。"
+            ));
+        }
+    }
+    refusals
+}
+
+/// Returns the reasons for which a server would not start, although its configuration may parse.
+fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<Failure> {
+    let mut failures = Vec::from_iter(server.refusals.iter().cloned().map(Failure::certain));
+    let ImageVersion { version, is_named } = container.image.version();
+    let mut access = Access::default();
+    for ConfigLine { name, arguments } in &server.lines {
+        if is_named && let Some(why) = strange_to(version.release(), name) {
+            failures.push(Failure::certain(tr!(
+                "{version} does not know `{name}`: {why}.",
+                "{version} 不认识 `{name}`：{why}。"
+            )));
+        }
+        if [RENAME_COMMAND, USER].contains(&name.as_str())
+            && arguments.len() > 1
+            && !arguments.iter().any(|word| is_unknown(word))
+            && let Err(message) = access.apply(name, arguments)
+        {
+            let is_unknown_name = message.contains("command");
+            failures.push(Failure { reason: reported_by("Redis", &message), is_unknown_name });
+        }
+    }
+    let needs_file = server.is_sentinel && !container.image.writes_sentinel_conf();
+    if needs_file && server.file.is_none() {
+        failures.push(Failure::certain(tr!(
             "A sentinel needs a configuration file, in which it saves its state.",
             "哨兵需要一个配置文件来保存状态。"
-        ));
+        )));
     }
     failures
 }
 
 /// Describes the lines that the parser of configuration files rejects.
-fn parse_errors(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
+fn parse_errors(container: &Container<'_>, server: &ServerConfig) -> Vec<Failure> {
     let mut lines = Vec::new();
     if server.is_sentinel && container.image.is_before_6_2() {
         lines.push("sentinel resolve-hostnames yes".to_string());
@@ -99,8 +127,11 @@ fn parse_errors(container: &Container<'_>, server: &ServerConfig) -> Vec<String>
     let text = lines.join("\n");
     let parsed =
         if server.is_sentinel { parse_sentinel_conf("", text) } else { parse_conf("", text) };
-    let errors = parsed.err().unwrap_or_default();
-    errors.iter().map(|error| describe(error, &lines[..error.place.line])).collect()
+    let failure = |error: &ConfError| Failure {
+        reason: describe(error, &lines[..error.place.line]),
+        is_unknown_name: error.is_bad_directive() && error.nearest.is_none(),
+    };
+    parsed.err().unwrap_or_default().iter().map(failure).collect()
 }
 
 /// Returns a line as the parser should see it, or `None` if too little of it is known. `sentinel`

@@ -2,57 +2,183 @@
 
 use std::collections::BTreeSet;
 
+use super::addressing::Addressing;
+use super::credentials::{Credentials, REQUIREPASS};
 use super::deployment::ComposeDeployment;
 use super::images::ImageVersion;
 use super::placeholders::{is_unknown, shown};
-use super::process::ServerCopy;
+use super::process::{ServerCopy, Upstream};
 use super::reasons::missing_files;
-use super::server::ServerConfig;
-use crate::scenario::draft::{Directives, Draft, DraftNode, Remarks, Sentinels, Settings};
+use super::server::{ServerConfig, is_loopback};
+use crate::scenario::draft::{
+    Directives, Draft, DraftNode, OwnSentinel, Remarks, Sentinels, Settings,
+};
 use crate::support::report::abbreviated_names;
 use engine::base::{Address, tr};
 use engine::params::sentinel::atoi;
-use engine::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
+use engine::params::{MonitorConf, SentinelConf};
+use engine::redis::{access::RENAME_COMMAND, rules::Version};
+use engine::resp::quote_if_needed;
 
-/// The names of a setting of sentinels for which `[sentinel]` has no key.
+/// The options of `sentinel` lines that are copied as they are, with stand-ins for their secrets.
+const OWN_OPTIONS: [&str; 3] = ["myid", "sentinel-user", "sentinel-pass"];
+/// Likewise, but these begin with the name of a master.
+const LOGIN_OPTIONS: [&str; 3] = ["auth-user", "auth-pass", RENAME_COMMAND];
 const REBOOT_PERIODS: [&str; 2] =
     ["master-reboot-down-after-period", "primary-reboot-down-after-period"];
 
+struct Translator<'a> {
+    deployment: &'a ComposeDeployment<'a>,
+    /// The version that replaces those of all images.
+    wanted: Option<Version>,
+    credentials: Credentials,
+    addressing: Addressing<'a>,
+    /// Passwords only mean something beside those of the other side, so they are translated for
+    /// all servers or for none, and likewise for the sentinels.
+    knows_servers: bool,
+    knows_sentinels: bool,
+    remarks: Remarks,
+}
+
 /// `wanted` replaces the versions of all images.
-pub(super) fn draft(
-    deployment: &ComposeDeployment<'_>,
+pub(super) fn draft<'a>(
+    deployment: &'a ComposeDeployment<'a>,
     wanted: Option<Version>,
     of_file: Remarks,
 ) -> Draft {
     let mut remarks = deployment.remarks.clone();
     note_unread_parts(deployment, &mut remarks);
     remarks.append(of_file);
-    if let Some(warning) = deployment.loopback_warning() {
-        remarks.warn(warning);
+    let mut translator = Translator {
+        deployment,
+        wanted,
+        credentials: Credentials::of(deployment, &mut remarks),
+        addressing: Addressing::of(deployment),
+        knows_servers: deployment.nodes.iter().all(ServerCopy::has_known_logins),
+        knows_sentinels: deployment.sentinels.iter().all(|(it, _)| it.has_known_logins()),
+        remarks,
+    };
+    let nodes = translator.nodes();
+    let sentinels = translator.sentinels(nodes[0].config.get(REQUIREPASS));
+    let Translator { addressing, mut remarks, knows_servers, knows_sentinels, .. } = translator;
+    if !knows_servers || !knows_sentinels {
+        remarks.assume(tr!(
+            "Passwords and users fit together where the configuration could not be read in full.",
+            "在未能完整读取配置的地方，假定密码和用户都是匹配的。"
+        ));
     }
+    note_simplifications(deployment, &mut remarks);
 
-    let mut without_effect = BTreeSet::new();
-    let mut configs = Vec::new();
-    for node in &deployment.nodes {
-        configs.push(directives(node.server, &mut without_effect, &mut remarks));
-    }
-    let sentinels = sentinels(deployment, wanted, &mut remarks);
-    let masters = deployment.masters.unwrap_or(1);
-    let mut nodes = Vec::new();
-    for (i, (process, config)) in deployment.nodes.iter().zip(configs).enumerate() {
-        let master = (i >= masters).then_some(i % masters);
-        let version = wanted.unwrap_or_else(|| version(process, &mut remarks));
-        nodes.push(DraftNode { host: process.host.clone(), master, version, config });
-    }
     let mut draft = Draft::of_nodes(nodes, deployment.masters.is_some());
     draft.sentinels = sentinels;
-
-    remarks.leave_out_directives(&without_effect);
-    note_simplifications(deployment, &mut remarks);
+    draft.ips = addressing.ips;
     draft.remarks = remarks;
     draft.warn_about_min_replicas();
     draft.warn_about_versions();
     draft
+}
+
+impl<'a> Translator<'a> {
+    fn nodes(&mut self) -> Vec<DraftNode> {
+        let masters = self.deployment.masters.unwrap_or(1);
+        let mut without_effect = BTreeSet::new();
+        let mut nodes = Vec::new();
+        for (i, process) in self.deployment.nodes.iter().enumerate() {
+            let mut config = directives(process.server, &mut without_effect, &mut self.remarks);
+            config.extend(self.access(process, self.knows_servers));
+            let master = (i >= masters).then_some(i % masters);
+            let version = self.version(process);
+            nodes.push(DraftNode { host: process.host.clone(), master, version, config });
+        }
+        self.remarks.leave_out_directives(&without_effect);
+        nodes
+    }
+
+    fn version(&mut self, process: &ServerCopy<'_>) -> Version {
+        self.wanted.unwrap_or_else(|| version(process, &mut self.remarks))
+    }
+
+    /// Returns the directives that decide who reaches a process, and what they may do.
+    fn access(&mut self, process: &ServerCopy<'a>, with_logins: bool) -> Directives {
+        let mut directives = self.addressing.directives(process);
+        if with_logins {
+            directives.extend(self.credentials.logins(process.server, &mut self.remarks));
+        }
+        let renamed = self.credentials.renamed(process.server);
+        let lines = renamed.iter().map(|(old, new)| format!("{old} {}", quote_if_needed(new)));
+        if !renamed.is_empty() {
+            directives.insert(RENAME_COMMAND.into(), Vec::from_iter(lines).join("\n"));
+        }
+        directives
+    }
+
+    /// `password` is the master's, which the sentinels of a scenario have unless it says otherwise.
+    fn sentinels(&mut self, password: Option<&String>) -> Option<Sentinels> {
+        let deployment = self.deployment;
+        let (first, first_name) = deployment.sentinels.first()?;
+        let count = deployment.sentinels.len();
+        let mut sentinels = configured_like(first.server, *first_name, count, &mut self.remarks);
+        sentinels.version = Some(self.version(first));
+        (sentinels.monitor.host, sentinels.monitor.port) =
+            self.addressing.address(&Upstream::Master);
+        sentinels.monitor.auth_pass = password.cloned();
+        for (process, name) in &deployment.sentinels {
+            let own = configured_like(process.server, *name, count, &mut self.remarks).monitor;
+            let (host, port) = self.addressing.address(&process.upstream);
+            let MonitorConf { name: master, auth_pass, .. } = sentinels.monitor.clone();
+            let monitor = MonitorConf { name: master, host, port, auth_pass, ..own };
+            sentinels.hosts.push(process.host.clone());
+            sentinels.own.push(OwnSentinel {
+                conf: self.sentinel_conf(process, *name, monitor),
+                version: self.version(process),
+                config: self.access(process, self.knows_sentinels),
+            });
+            note_sentinel_simplifications(process.server, &deployment.nodes[0], &mut self.remarks);
+        }
+        Some(sentinels)
+    }
+
+    /// Adds a sentinel's other lines to `monitor`. In these lines, the master is called `name`.
+    fn sentinel_conf(
+        &self,
+        sentinel: &ServerCopy<'a>,
+        name: Option<&str>,
+        mut monitor: MonitorConf,
+    ) -> SentinelConf {
+        let mut copied = REBOOT_PERIODS.to_vec();
+        if self.knows_sentinels {
+            copied.extend(OWN_OPTIONS);
+        }
+        if self.knows_servers && sentinel.has_known_logins() {
+            copied.extend(LOGIN_OPTIONS);
+            monitor.auth_pass = None;
+        } else {
+            monitor.renamed = self.credentials.renamed(self.deployment.nodes[0].server);
+            monitor.renamed.retain(|(_, new)| !new.is_empty());
+        }
+        let master = monitor.name.clone();
+        let mut conf = SentinelConf { masters: vec![monitor], ..SentinelConf::default() };
+        for line in sentinel.server.lines.iter().filter(|line| line.name == "sentinel") {
+            let [option, first, ..] = line.arguments.as_slice() else { continue };
+            let option = option.to_lowercase();
+            let is_own = OWN_OPTIONS.contains(&option.as_str());
+            if copied.contains(&option.as_str()) && (is_own || Some(first.as_str()) == name) {
+                let mut words = self.credentials.arguments(line);
+                if !is_own {
+                    words[1].clone_from(&master);
+                }
+                // `startup` has reported the lines that are rejected.
+                let _ = conf.amend(&words);
+            }
+        }
+        if self.addressing.announces_loopback(sentinel) {
+            conf.announce_ip = Some(Address::LOCALHOST.to_string());
+        }
+        let mut nodes = self.deployment.nodes.iter();
+        conf.resolve_hostnames = sentinel.resolves_hostnames()
+            && nodes.any(|node| self.addressing.unresolved_name(node).is_some());
+        conf
+    }
 }
 
 /// Names the files that are missing, and the scripts that could not be followed.
@@ -93,10 +219,19 @@ fn note_simplifications(deployment: &ComposeDeployment<'_>, remarks: &mut Remark
             "从节点按顺序分配给主节点，redis-cli 的分配可能不同。"
         ));
     }
-    remarks.assume(tr!(
-        "All servers can reach each other, so addresses and passwords are left out.",
-        "所有服务器都能互相访问，因此省略了地址和密码。"
-    ));
+    for process in deployment.processes() {
+        let announced = deployment.announcement(process).and_then(|it| it.host);
+        let own = &process.container.service.addresses;
+        if let Some(host) =
+            announced.filter(|it| !is_loopback(it) && !own.iter().any(|own| own == it))
+        {
+            let host = shown(host);
+            remarks.assume(tr!(
+                "The announced address `{host}` leads to its container.",
+                "通告的地址 `{host}` 能连到对应的容器。"
+            ));
+        }
+    }
 }
 
 fn version(process: &ServerCopy<'_>, remarks: &mut Remarks) -> Version {
@@ -123,33 +258,15 @@ fn directives(
     remarks: &mut Remarks,
 ) -> Directives {
     let mut settings = Settings::default();
-    let mut renamed = Renamed::default();
-    let mut disabled = Vec::new();
     for line in &server.lines {
         let name = line.name.as_str();
         let words: Vec<&str> = line.arguments.iter().map(String::as_str).collect();
-        if name == RENAME_COMMAND {
-            match words[..] {
-                [command, ""] if renamed.rename(command, "").is_ok() => {
-                    disabled.push(format!("{command} \"\""));
-                }
-                _ => remarks.leave_out(tr!(
-                    "The new names of renamed commands, which may be secrets.",
-                    "被重命名的命令的新名字，因为它们可能是保密的。"
-                )),
-            }
-            continue;
-        }
         if !settings.set(name, &words) {
             remarks.leave_out(unusable_value_note(name, &words.join(" ")));
         }
     }
-    let mut directives = settings.directives();
     without_effect.append(&mut settings.without_effect);
-    if !disabled.is_empty() {
-        directives.insert(RENAME_COMMAND.into(), disabled.join("\n"));
-    }
-    directives
+    settings.directives()
 }
 
 /// Says why the value of a setting cannot be used.
@@ -169,43 +286,16 @@ pub(super) fn unusable_value_note(name: &str, value: &str) -> String {
     }
 }
 
-fn sentinels(
-    deployment: &ComposeDeployment<'_>,
-    wanted: Option<Version>,
-    remarks: &mut Remarks,
-) -> Option<Sentinels> {
-    let (first, first_name) = deployment.sentinels.first()?;
-    let count = deployment.sentinels.len();
-    let mut sentinels = configured_like(first.server, *first_name, count, remarks);
-    sentinels.version = wanted.or_else(|| Some(version(first, remarks)));
-    for (process, name) in &deployment.sentinels {
-        sentinels.hosts.push(process.host.clone());
-        if configured_like(process.server, *name, count, remarks).monitor != sentinels.monitor {
-            let host = &first.host;
-            remarks.assume(tr!(
-                "All sentinels have the settings of {host}, although theirs differ.",
-                "所有哨兵都使用 {host} 的设置，尽管它们的设置并不相同。"
-            ));
-        }
-    }
-    note_sentinel_simplifications(first.server, &deployment.nodes[0], remarks);
-    Some(sentinels)
-}
-
 fn note_sentinel_simplifications(
     sentinel: &ServerConfig,
     master: &ServerCopy<'_>,
     remarks: &mut Remarks,
 ) {
-    for setting in REBOOT_PERIODS {
-        let mut periods = sentinel.sentinel_lines(setting).filter_map(|line| line.get(1));
-        if periods.any(|period| period != "0") {
-            remarks.leave_out(tr!(
-                "`{setting}`, which replaces a master that restarts. A step with SENTINEL SET \
-                 adds it.",
-                "`{setting}`，它会替换重启过的主节点。可以用 SENTINEL SET 步骤加上。"
-            ));
-        }
+    if sentinel.sentinel_lines("known-sentinel").next().is_some() {
+        remarks.leave_out(tr!(
+            "`sentinel known-sentinel`. Sentinels that no longer exist count in every majority.",
+            "`sentinel known-sentinel`。已不存在的哨兵在计算多数时仍会被算在内。"
+        ));
     }
     let mut hosts = sentinel.sentinel_lines("monitor").filter_map(|line| line.get(1));
     if hosts.any(|host| Address::parse_ip(host).is_none() && master.names.contains(&host.as_str()))

@@ -2,7 +2,7 @@
 
 use super::super::container::file_name;
 use super::super::entrypoint::{ENTRYPOINT, is_for_the_image};
-use super::super::placeholders::{is_empty, is_unknown};
+use super::super::placeholders::{UNKNOWN, is_empty, is_unknown};
 use super::super::reference::is_name;
 use super::super::server::{ComposeAddress, Creation};
 use super::{CommandResult, Shell};
@@ -144,6 +144,9 @@ impl Shell<'_, '_> {
     /// Follows the commands in the configuration of supervisord.
     fn supervisord(&mut self, path: Option<&str>) -> CommandResult {
         let text = self.contents(path.unwrap_or("/etc/supervisor/conf.d/supervisord.conf"));
+        if text.lines().any(|line| line.trim_start().starts_with("directory")) {
+            self.container.dir = format!("/{UNKNOWN}");
+        }
         for line in text.lines() {
             if let Some((key, command)) = line.split_once('=')
                 && key.trim() == "command"
@@ -173,8 +176,16 @@ impl Shell<'_, '_> {
             let creation = self.creation(arguments);
             self.container.creations.push(creation);
         } else {
-            let changes =
-                ["replicaof", "slaveof", "meet", "replicate", "add-node", "monitor", "set"];
+            let changes = [
+                "replicaof",
+                "slaveof",
+                "meet",
+                "replicate",
+                "add-node",
+                "monitor",
+                "set",
+                "setuser",
+            ];
             self.container.is_uncertain |= arguments.iter().any(|word| is_one_of(word, &changes));
         }
         CommandResult::unknown()
@@ -182,17 +193,27 @@ impl Shell<'_, '_> {
 
     /// Reads the arguments of `redis-cli --cluster create`.
     fn creation(&self, arguments: &[String]) -> Creation {
-        let mut creation = Creation { nodes: Vec::new(), replicas: Some(0) };
+        let variables = &self.container.variables;
+        let password = variables.get("REDISCLI_AUTH").or(variables.get("VALKEYCLI_AUTH"));
+        let password = password.map(String::from);
+        let mut creation = Creation { nodes: Vec::new(), replicas: Some(0), password };
         let mut is_after_create = false;
         for (previous, word) in arguments.iter().zip(&arguments[1..]) {
             is_after_create |= previous == "create";
             let is_credential = is_one_of(previous, &["-a", "--pass", "-u", "--user"]);
             let may_be_address = word.contains(':') || is_unknown(word);
-            if is_one_of(previous, &["--cluster-replicas", "--replicas"]) {
+            if is_one_of(previous, &["-a", "--pass"]) {
+                creation.password = Some(word.clone());
+            } else if is_one_of(previous, &["--cluster-replicas", "--replicas"]) {
                 creation.replicas = self.container.parse_number(previous, word);
             } else if is_after_create && may_be_address && !is_credential {
                 creation.nodes.push(ComposeAddress::read(word));
             }
+        }
+        let mut options = arguments.iter().take_while(|word| *word != "create");
+        let has_other_login = arguments.iter().any(|word| is_one_of(word, &["-u", "--user"]));
+        if has_other_login || options.any(|word| is_unknown(word)) {
+            creation.password = Some(UNKNOWN.into());
         }
         creation
     }

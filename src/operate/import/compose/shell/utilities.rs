@@ -39,7 +39,7 @@ impl Shell<'_, '_> {
                 }
                 CommandResult::printing("")
             }
-            ("cd", [dir]) => {
+            ("cd" | "pushd", [dir]) => {
                 self.container.dir = self.container.absolute(dir);
                 CommandResult::printing("")
             }

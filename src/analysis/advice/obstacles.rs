@@ -1,0 +1,47 @@
+//! What would keep a deployment that has just formed from failing over.
+
+use std::collections::BTreeSet;
+
+use super::diagnosis::{Diagnosis, ProblemKind};
+use super::directory::Directory;
+use crate::analysis::explain::prospect::ProspectSearch;
+use crate::scenario::watched_replica_notes;
+use engine::base::{Id as _, Lang, tr};
+use engine::service::RunningAccount;
+use engine::trace::HostId;
+use engine::world::World;
+
+/// Kills n1 in a copy of the world, and says why it is not replaced, if it is not.
+pub(crate) fn of_first_master(w: &World) -> Option<String> {
+    let mut search = ProspectSearch::new(w.clone(), &[HostId::new(0)], RunningAccount::default());
+    while !search.is_done() {
+        search.advance(u64::MAX);
+    }
+    let obstacle = search.prospects.pop()?.obstacle?;
+    let reason = obstacle.get(Lang::current());
+    Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
+}
+
+/// Names the servers that deny a command of a failover to the sentinels, and a replica that these
+/// monitor in place of its master.
+pub(crate) fn of_settings(w: &World) -> Vec<String> {
+    if w.is_cluster() {
+        return Vec::new();
+    }
+    let mut diagnosis = Diagnosis::of(w);
+    diagnosis.problems.retain(|problem| matches!(problem.kind, ProblemKind::Denying(_)));
+    let mut obstacles = diagnosis.findings(&Directory::of_run(w));
+    obstacles.extend(watched_replica_notes(&w.plan.nodes).into_iter().next());
+    obstacles
+}
+
+/// Returns the obstacles that the replies of one sentinel do not show.
+pub(crate) fn hidden_from_replies(w: &World) -> Vec<String> {
+    let mut obstacles = of_settings(w);
+    let mut ids = BTreeSet::new();
+    let mut sentinels = w.node_hosts().filter_map(|host| w.sentinel(host));
+    if sentinels.any(|sentinel| !ids.insert(&sentinel.myid)) {
+        obstacles.extend(of_first_master(w));
+    }
+    obstacles
+}

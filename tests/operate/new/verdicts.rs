@@ -1,0 +1,108 @@
+//! Compose files fail over here if and only if they do on real servers. `real.py` checks the names
+//! of the projects against those: only the ones called `ok-...` fail over.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::{assert_rejected, run_in};
+use crate::support::program::{Output, output, program};
+
+const PROJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/new/projects");
+
+/// The projects whose mistake is simulated, with words of its cause.
+const SIMULATED: [(&str, &str); 21] = [
+    ("acl-no-channels", "does not allow `subscribe __sentinel__:hello` to s1's user `watcher`"),
+    ("aclfile-default-off", "wants another password (`sentinel auth-pass`)"),
+    ("announce-loopback", "n2 announces 127.0.0.1"),
+    ("announced-name", "lacks `sentinel resolve-hostnames yes`"),
+    ("bitnami-disabled-config", "not allow the sentinels to use CONFIG"),
+    ("bitnami-sentinel-password", "wants another password (`sentinel auth-pass`)"),
+    ("cluster-announce-loopback", "n1 announces 127.0.0.1"),
+    ("cluster-no-masterauth", "its masterauth is not the requirepass of n1"),
+    ("copied-myid", "have the same myid"),
+    ("default-user-no-channels", "`subscribe __sentinel__:hello` to s1's user `default`"),
+    ("monitor-loopback", "the loopback address of its own machine"),
+    ("monitor-replica", "is a replica"),
+    ("no-masterauth", "its masterauth is not the requirepass of n1"),
+    ("protected-mode", "n1, which is in protected mode"),
+    ("renamed-config", "not allow the sentinels to use CONFIG"),
+    ("replica-password", "n2, which wants another password"),
+    ("replicaof-localhost", "the loopback address of its own machine"),
+    ("sentinel-announce-loopback", "s1 announces 127.0.0.1"),
+    ("sentinel-pass", "wants another password (`sentinel sentinel-pass`)"),
+    ("sentinel-protected-mode", "which is in protected mode"),
+    ("stock-bind", "listens only on loopback"),
+];
+
+/// The projects that give no scenario, with words of the error.
+const REFUSED: [(&str, &str); 12] = [
+    ("alias-in-other-network", "redis-replica connects to `primary`, but no service"),
+    ("announced-port", "redis-replica, because it announces port 6380"),
+    ("bitnami-replica-port", "redis-replica, because it announces port 6379"),
+    ("cluster-create-loopback", "`127.0.0.1:7001` is not node-1"),
+    ("cluster-create-no-password", "redis-cli lacks the password of node-1"),
+    ("cluster-one-volume", "node-1 and node-2 use one folder"),
+    ("forgotten-network", "redis-replica cannot reach redis-master"),
+    ("host-network-one-port", "both need port 26379"),
+    ("misspelt-host", "use the name of the service, `redis-master`"),
+    ("no-resolve-hostnames", "sentinel-3 would not start"),
+    ("published-port", "redis-master listens on port 6379"),
+    ("read-only-conf", "/etc/redis/sentinel.conf, which is read-only"),
+];
+
+fn projects() -> BTreeSet<String> {
+    let entries = fs::read_dir(PROJECTS).expect("a folder");
+    entries.map(|it| it.expect("an entry").file_name().to_string_lossy().into()).collect()
+}
+
+/// Translates a project to `s.toml` in `dir`. All secrets in the projects begin with `made-up`.
+fn translate(project: &str, dir: &Path) -> Output {
+    let file = PathBuf::from_iter([PROJECTS, project, "compose.yaml"]);
+    let made = output(program(["new", "s.toml", "--from"]).arg(file).current_dir(dir));
+    made.lacks(&["made-up"]);
+    assert!(!fs::read_to_string(dir.join("s.toml")).unwrap_or_default().contains("made-up"));
+    made
+}
+
+#[test]
+fn every_project_with_a_mistake_has_its_cause_here() {
+    let listed = SIMULATED.iter().chain(&REFUSED).map(|(project, _)| project.to_string());
+    let mut broken = projects();
+    broken.retain(|project| !project.starts_with("ok-"));
+    assert_eq!(BTreeSet::from_iter(listed), broken);
+}
+
+#[test]
+fn a_mistake_that_cannot_be_simulated_is_an_error() {
+    let dir = tempfile::tempdir().expect("a folder");
+    for (project, cause) in REFUSED {
+        assert_rejected(&translate(project, dir.path()), &[cause]);
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn every_command_names_a_simulated_mistake() {
+    for (project, cause) in SIMULATED {
+        let dir = tempfile::tempdir().expect("a folder");
+        assert_eq!(translate(project, dir.path()).code, Some(0), "{project}");
+        for command in ["run s.toml", "explain s.toml", "what-if s.toml --single --trials 1"] {
+            let answer = run_in(dir.path(), command);
+            assert!(answer.text().contains(cause), "{project}: {command}: {}", answer.text());
+            answer.lacks(&["n2 replaced", "would survive"]);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn correct_projects_fail_over() {
+    for project in projects().iter().filter(|project| project.starts_with("ok-")) {
+        let dir = tempfile::tempdir().expect("a folder");
+        translate(project, dir.path()).lacks(&["warning", "error"]);
+        let run = run_in(dir.path(), "run s.toml -q");
+        assert_eq!(run.code, Some(0), "{project}: {}", run.text());
+        run.has(&["replaced n1. Outage"]);
+    }
+}
