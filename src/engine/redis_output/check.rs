@@ -12,9 +12,8 @@ const MAX_DETAIL_LINES: usize = 3;
 
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
 /// subcommand, which has lines that begin with `M: ` or `S: `.
-pub fn is_check(text: impl AsRef<[u8]>) -> bool {
-    let text = String::from_utf8_lossy(text.as_ref());
-    text.lines().any(|line| split_role(&strip_colours(line)).is_some())
+pub fn is_check(text: &str) -> bool {
+    text.lines().any(|line| split_role(line).is_some())
 }
 
 /// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to
@@ -26,9 +25,7 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
 /// # Errors
 /// Returns up to [`MAX_TEXT_ERRORS`] errors with their positions.
 pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
-    // Strip colour codes first, so that error positions refer to the visible text.
-    let visible = strip_colours(&String::from_utf8_lossy(text.as_ref()));
-    let lines = split_lines(visible.as_bytes()).map_err(|error| vec![error])?;
+    let lines = split_lines(text.as_ref()).map_err(|error| vec![error])?;
     let mut found = NodesText::default();
     let mut errors = Vec::new();
     let mut last_detail_line = 0;
@@ -53,18 +50,6 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
         }
     }
     if errors.is_empty() { Ok(found) } else { Err(errors) }
-}
-
-/// Removes colour codes (`ESC [ ... m`).
-fn strip_colours(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some((before, after)) = rest.split_once("\x1b[") {
-        out += before;
-        rest = after.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';');
-        rest = rest.strip_prefix('m').unwrap_or(rest);
-    }
-    out + rest
 }
 
 /// Splits `M: ` or `S: ` off the line of a node.
@@ -133,11 +118,11 @@ fn parse_detail(line: &Line<'_>, node: &mut NodeLine) -> Result<(), TextError> {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "127.0.0.1:7000 (aaaaaaaa...) -> 0 keys | 8192 slots | 1 slaves.\n\x1b[0m[OK] 0 keys in 2 \
+    const TEXT: &str = "127.0.0.1:7000 (aaaaaaaa...) -> 0 keys | 8192 slots | 1 slaves.\n[OK] 0 keys in 2 \
          masters.\n0.00 keys per slot on average.\n>>> Performing Cluster Check (using node \
          127.0.0.1:7000)\nM: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000\n   \
-         slots:[0-8190],[8191] (8192 slots) master\n   1 additional replica(s)\n\x1b[31;1mM: \
-         bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001\x1b[0m\n   slots:[8192-16383] \
+         slots:[0-8190],[8191] (8192 slots) master\n   1 additional replica(s)\nM: \
+         bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001\n   slots:[8192-16383] \
          (8192 slots) master\nS: cccccccccccccccccccccccccccccccccccccccc 127.0.0.1:7002\n   \
          slots: (0 slots) slave,fail?\n   replicates \
          aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n[OK] All nodes agree about slots \

@@ -8,7 +8,7 @@ use crate::params::directive;
 use crate::redis_output::NodeName;
 use crate::slot::SLOTS;
 
-const INFO_SECTIONS: &[&str] = &[
+pub(super) const INFO_SECTIONS: &[&str] = &[
     "Server",
     "Clients",
     "Memory",
@@ -248,7 +248,7 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
     let has = |word: &str| words().any(|w| w == word);
     let kind = if has("num-other-sentinels") {
         Kind::SentinelMasters
-    } else if has("master-link-status") || has("slave-priority") {
+    } else if has("master-link-status") || has("slave-priority") && has("flags") {
         Kind::SentinelReplicas
     } else if has("last-hello-message") || has("voted-leader") {
         Kind::SentinelSentinels

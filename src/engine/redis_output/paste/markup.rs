@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::Line;
+use super::notes::without_note;
 
 /// Strips email and Markdown quote prefixes (`> `) if every line has one.
 pub(super) fn unquote(lines: &mut [Line<'_>]) {
@@ -49,7 +50,7 @@ pub(super) fn unfence(lines: &mut [Line<'_>]) {
 /// Returns whether the line has a code fence, followed by at most the name of a language.
 fn is_fence(line: &str) -> bool {
     let language = ["```", "~~~"].iter().find_map(|fence| line.trim().strip_prefix(fence));
-    language.is_some_and(|name| {
+    language.map(without_note).is_some_and(|name| {
         !name.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
     })
 }
@@ -68,10 +69,10 @@ pub(super) fn remove_backticks(lines: &mut [Line<'_>]) {
 pub(super) fn remove_bold(lines: &mut [Line<'_>]) {
     for line in lines {
         if let Some(rest) = line.text.trim().strip_prefix("**")
-            && let Some(inner) = rest.strip_suffix("**")
-            && !inner.starts_with('*')
+            && !rest.starts_with('*')
         {
-            line.text = Cow::Owned(inner.into());
+            // The closing asterisks may have been dropped with a note.
+            line.text = Cow::Owned(rest.trim_end_matches('*').into());
         }
     }
 }

@@ -27,6 +27,7 @@ mod log_names;
 mod markup;
 mod node_errors;
 mod nodes;
+mod notes;
 mod numbering;
 mod shell;
 mod syslog;
@@ -115,14 +116,22 @@ impl Pasted<'_> {
     }
 }
 
-/// Strips prompts, tool messages, `>` quote prefixes, code fences, line numbers and colour codes
-/// from pasted text. Invisible characters are removed, and full-width ones become ASCII.
+/// Strips prompts, tool messages, notes, `>` quote prefixes, code fences, line numbers and colour
+/// codes from pasted text. Invisible characters are removed, and full-width ones become ASCII.
 pub fn clean(text: &str) -> Pasted<'_> {
     join(text, &cleaned_lines(text))
 }
 
+/// Like [`clean`], but keeps the lines with commands, which may name the program.
+pub fn without_notes(text: &str) -> String {
+    let lines = cleaned_lines(text);
+    Vec::from_iter(lines.iter().map(|line| &*line.text)).join("\n")
+}
+
 fn cleaned_lines(text: &str) -> Vec<Line<'_>> {
-    let mut lines = without_clutter(lines(text).map(|line| plain(without_colours(line))));
+    let mut lines = without_markup(lines(text).map(|line| plain(without_colours(line))));
+    notes::drop_notes(&mut lines);
+    shell::leave_out_shell_noise(&mut lines);
     markup::remove_backticks(&mut lines);
     markup::remove_bold(&mut lines);
     markup::remove_assignments(&mut lines);
@@ -134,20 +143,21 @@ fn cleaned_lines(text: &str) -> Vec<Line<'_>> {
 /// Like [`clean`], for text with Redis keys or prose. The remaining lines keep their characters,
 /// and numbers are not taken for line numbers.
 pub fn clean_verbatim(text: &str) -> Pasted<'_> {
-    join(text, &without_clutter(lines(text).map(without_colours)))
+    let mut lines = without_markup(lines(text).map(without_colours));
+    shell::leave_out_shell_noise(&mut lines);
+    join(text, &lines)
 }
 
 fn plain(line: Cow<'_, str>) -> Cow<'_, str> {
     if line.is_ascii() { line } else { Cow::Owned(lookalike::plain(&line).into_owned()) }
 }
 
-fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>> {
+fn without_markup<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>> {
     let mut lines: Vec<Line<'_>> = lines.map(|text| Line { text, is_removed: false }).collect();
     // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
     markup::unquote(&mut lines);
     markup::unfence(&mut lines);
     markup::unquote(&mut lines);
-    shell::leave_out_shell_noise(&mut lines);
     lines
 }
 

@@ -112,7 +112,11 @@ pub(super) fn strip_shell_prompt(line: &str) -> Option<&str> {
     let head = line[..at].trim();
     let command = line[at + sign.len_utf8()..].trim_start();
     let is_bare_prompt = head.is_empty() && sign != '#' && sign != '%';
-    (is_prompt_text(head) || is_bare_prompt || runs_cli(command)).then_some(command)
+    // A note beside a value may mention redis-cli.
+    let follows_value =
+        line[..at].ends_with(' ') && head.contains([':', '"']) && !head.contains(['/', '~']);
+    (is_prompt_text(head) || is_bare_prompt || runs_cli(command) && !follows_value)
+        .then_some(command)
 }
 
 /// Returns whether the text is what shells print before `$`: `user@host`, their name, or a folder.
