@@ -20,6 +20,7 @@ use crate::operate::what_if::{host_map, sentinels::is_sentinel};
 use crate::support::report::abbreviated_names;
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
+use engine::redis_output::paste::without_notes;
 use engine::world::World;
 use present::CurrentState;
 use scenario::{Input, form};
@@ -155,7 +156,7 @@ impl WhatIfArgs {
 
     /// Returns `--version` if given, else the version that the input shows.
     fn known_version(&self, text: &str) -> Option<Version> {
-        self.version.or_else(|| Version::detect(&text.replace('\r', "\n")))
+        self.version.or_else(|| Version::detect(&without_notes(text)))
     }
 
     fn version_of(&self, text: &str) -> Version {

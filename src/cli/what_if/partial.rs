@@ -10,7 +10,7 @@ use super::json::version_name;
 use super::present::{CurrentState, PresentJson, names_several_masters};
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::evidence::Reading;
+use crate::operate::what_if::evidence::{Gap, Reading};
 use crate::operate::what_if::sentinels::is_sentinel;
 use crate::operate::what_if::trouble::clues;
 use crate::support::report::Tone;
@@ -68,7 +68,7 @@ pub(super) fn report_clues(args: &WhatIfArgs, name: &str, text: &str, error: Err
 }
 
 /// Ends the report on a text that shows trouble, but not a whole deployment.
-/// `error` says what it lacks, and is returned if there is no trouble.
+/// `error` says what it lacks, and is returned if there is no trouble but an unreadable value.
 pub(super) fn report_without_layout(
     args: &WhatIfArgs,
     reading: &Reading<'_>,
@@ -83,6 +83,9 @@ pub(super) fn report_without_layout(
         }
         return Err(report_clues(args, name, text, error));
     };
+    if matches!(evidence.gap, Some(Gap::BadValue(..))) && trouble.facts().len() == 1 {
+        return Err(error);
+    }
     let has_sentinels = is_sentinel(text);
     if args.format == Format::Json {
         let report = args.format.lang().scope(|| PartialReportJson {

@@ -17,8 +17,7 @@ pub(super) fn values(evidence: &Evidence, name: &str) -> BTreeSet<i64> {
     let mut values = BTreeSet::new();
     for witness in &evidence.witnesses {
         let master = witness.records.iter().find(|record| record.contains_key(QUORUM));
-        let value = master.unwrap_or(&witness.fields).get(name);
-        values.extend(value.and_then(|value| value.parse::<i64>().ok()));
+        values.extend(master.unwrap_or(&witness.fields).number(name));
     }
     values
 }

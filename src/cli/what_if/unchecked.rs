@@ -1,6 +1,6 @@
 //! What could make a failure fatal, but is not shown by the input. No gate passes on it.
 
-use crate::operate::what_if::evidence::{Evidence, Hindrance, Witness};
+use crate::operate::what_if::evidence::{Evidence, Hindrance, Role, Witness};
 use crate::operate::what_if::promotion::{HinderedServer, Promotions, ask_live};
 use crate::operate::what_if::sentinels::Watch;
 use engine::base::tr;
@@ -36,14 +36,12 @@ impl Unchecked {
     }
 
     pub fn of_replies(evidence: &Evidence) -> Unchecked {
-        let has =
-            |witness: &Witness, name, value| witness.fields.get(name).is_some_and(|it| it == value);
         let saves = |master: &&Witness| {
-            has(master, "aof_enabled", "1")
-                || master.fields.get("save").is_some_and(|it| !it.is_empty())
+            master.fields.flag("aof_enabled") == Some(true)
+                || master.fields.text("save").is_some_and(|it| it.starts_with(char::is_numeric))
         };
-        let masters =
-            Vec::from_iter(evidence.witnesses.iter().filter(|it| has(it, "role", "master")));
+        let is_master = |witness: &&Witness| witness.fields.role() == Some(Role::Master);
+        let masters = Vec::from_iter(evidence.witnesses.iter().filter(is_master));
         Unchecked {
             masters_save: !masters.is_empty() && masters.iter().all(saves),
             ..Unchecked::default()

@@ -1,6 +1,5 @@
 //! The address of a real process, as replies, prompts and URLs give it.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 
@@ -41,21 +40,6 @@ impl Address {
     pub fn of_node(node: &NodeLine) -> Option<Address> {
         let (port, _uses_tls) = node.client_port();
         Address::parse(&format!("{}:{port}", node.ip))
-    }
-
-    /// Returns the address in an entry of a sentinel's reply.
-    pub fn of_record(record: &BTreeMap<String, String>) -> Option<Address> {
-        Address::in_fields(record, "ip", "port")
-    }
-
-    /// Returns the master that the INFO of a replica names.
-    pub fn of_master(info: &BTreeMap<String, String>) -> Option<Address> {
-        Address::in_fields(info, "master_host", "master_port")
-    }
-
-    /// Returns the address in the fields that are named `host` and `port`.
-    pub fn in_fields(fields: &BTreeMap<String, String>, host: &str, port: &str) -> Option<Address> {
-        Address::parse(&format!("{}:{}", fields.get(host)?, fields.get(port)?))
     }
 
     /// Returns whether the host is an IP address by which other hosts can know the process.

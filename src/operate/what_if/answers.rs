@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::rearrange::USUAL_PRIORITY;
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::operate::what_if::evidence::{
-    Address, Evidence, Fields, Gap, NumberedRecord, Reading, Witness, missing_replies_error,
+    Address, Evidence, Fields, Gap, NumberedRecord, Reading, RecordFlag, Witness,
+    missing_replies_error,
 };
 use crate::support::files::lookalike;
 use engine::base::{Error, error, text, tr};
@@ -87,7 +88,7 @@ fn newest_first(evidence: &Evidence) -> impl Iterator<Item = Replies<'_>> {
         sentinels.partition(|witness| record_of(witness, Part::Master).is_some());
     sentinels.sort_by_key(|witness| {
         let master = record_of(witness, Part::Master);
-        Reverse(master.and_then(|master| get(master, "config-epoch").parse::<u64>().ok()))
+        Reverse(master.and_then(|master| master.count("config-epoch")))
     });
     if sentinels.is_empty() {
         sentinels.extend(partial.first());
@@ -100,11 +101,11 @@ fn add_unannounced_replicas(records: &mut Vec<NumberedRecord>, evidence: &Eviden
     let master = records.iter().find(|(_, record)| part(record) == Some(Part::Master));
     let Some((line, master)) = master.cloned() else { return };
     let at = |address: Option<Address>| evidence.witnesses.iter().find(|w| w.address == address);
-    let connected = at(Address::of_record(&master)).map(Witness::connected_replicas);
+    let connected = at(master.address()).map(Witness::connected_replicas);
     for address in connected.unwrap_or_default() {
         let listed = records.iter().filter(|(_, record)| part(record) == Some(Part::Replica));
-        let listed = Vec::from_iter(listed.filter_map(|(_, record)| Address::of_record(record)));
-        let is_complete = get(&master, "num-slaves").parse() == Ok(listed.len());
+        let listed = Vec::from_iter(listed.filter_map(|(_, record)| record.address()));
+        let is_complete = master.count("num-slaves") == Some(listed.len() as u64);
         if is_complete || listed.contains(&address) {
             continue;
         }
@@ -116,7 +117,7 @@ fn add_unannounced_replicas(records: &mut Vec<NumberedRecord>, evidence: &Eviden
             ("flags", "slave"),
             ("slave-priority", priority),
         ];
-        records.push((line, fields.into_iter().map(|(k, v)| (k.into(), v.into())).collect()));
+        records.push((line, Fields::from_iter(fields)));
     }
 }
 
@@ -172,10 +173,10 @@ fn second_master_error(first: &Fields, second: &Fields) -> Error {
 /// replicas and other sentinels.
 fn has_just_begun(master: &Fields) -> bool {
     let knows_nobody =
-        get(master, "num-slaves") == "0" && get(master, "num-other-sentinels") == "0";
-    match get(master, "role-reported-time").parse::<i64>() {
-        Ok(age_ms) => age_ms < MAX_HELLO_AGE_MS && (is_unconnected(master) || knows_nobody),
-        Err(_) => is_unconnected(master),
+        master.count("num-slaves") == Some(0) && master.count("num-other-sentinels") == Some(0);
+    match master.number("role-reported-time") {
+        Some(age_ms) => age_ms < MAX_HELLO_AGE_MS && (is_unconnected(master) || knows_nobody),
+        None => is_unconnected(master),
     }
 }
 
@@ -193,9 +194,9 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
         name: get(master, "name").into(),
         quorum: number("quorum").max(0) as usize,
         down_after_ms: number("down-after-milliseconds"),
-        failover_timeout_ms: get(master, "failover-timeout").parse().unwrap_or(FAILOVER_TIMEOUT),
-        down_s: get(master, "s-down-time").parse().ok().map(|ms: u64| ms / 1000),
-        is_agreed: has_flag(master, "o_down"),
+        failover_timeout_ms: master.number("failover-timeout").unwrap_or(FAILOVER_TIMEOUT),
+        down_s: master.count("s-down-time").map(|ms| ms / 1000),
+        is_agreed: master.has(RecordFlag::ObjectivelyDown),
         processes: Vec::new(),
         notes: Vec::new(),
         version: Version::default(),
@@ -205,7 +206,7 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
     if !errors.is_empty() {
         return Err(errors);
     }
-    let replicas = get(master, "num-slaves").parse().unwrap_or(0);
+    let replicas = master.count("num-slaves").unwrap_or(0) as usize;
     check_counts(&watch, others, replicas).map_err(|error| vec![error.at(file)])?;
     if get(master, "ip").parse::<std::net::IpAddr>().is_err() {
         watch.notes.push(tr!(
@@ -220,7 +221,7 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
 }
 
 fn required_number(master: &Fields, key: &str) -> Result<i64, Error> {
-    get(master, key).parse().map_err(|_| {
+    master.number(key).ok_or_else(|| {
         error!("the master's `{key}` is missing or not a number", "主节点的 `{key}` 缺失或不是数字")
     })
 }
@@ -242,7 +243,7 @@ fn add_processes(
         let ip = get(record, "ip");
         let port = get(record, "port");
         let addr = format!("{ip}:{port}");
-        if port.parse::<u16>().is_err() || ip.is_empty() {
+        if record.address().is_none() {
             errors.push(
                 error!(
                     "`{addr}` is not an address: the record lacks ip or port",
@@ -292,7 +293,7 @@ fn count_error(watch: &Watch, part: Part, known: usize, here: usize) -> Error {
 }
 
 fn get<'a>(record: &'a Fields, key: &str) -> &'a str {
-    record.get(key).map_or("", String::as_str)
+    record.text(key).unwrap_or_default()
 }
 
 fn unknown_role_error(file: &str, line: usize, record: &Fields) -> Error {
@@ -304,47 +305,42 @@ fn unknown_role_error(file: &str, line: usize, record: &Fields) -> Error {
     .at(format!("{file}:{line}"))
 }
 
-fn has_flag(record: &Fields, flag: &str) -> bool {
-    get(record, "flags").split(',').any(|f| f == flag)
-}
-
 fn is_down(record: &Fields) -> bool {
-    has_flag(record, "s_down") || has_flag(record, "o_down")
+    record.has(RecordFlag::SubjectivelyDown) || record.has(RecordFlag::ObjectivelyDown)
 }
 
 /// Returns whether the sentinel has no connection to this process but does not consider it down
 /// yet, because `down-after-milliseconds` has not passed.
 fn is_unconnected(record: &Fields) -> bool {
-    has_flag(record, "disconnected") && !is_down(record)
+    record.has(RecordFlag::Disconnected) && !is_down(record)
 }
 
 /// Returns the role of the process that the record describes. `None` if it is not a master, replica
 /// or sentinel.
 fn part(record: &Fields) -> Option<Part> {
-    let has = |word: &str| has_flag(record, word);
+    let is_master = record.has(RecordFlag::Master);
     if record.contains_key("num-other-sentinels")
-        || has("master") && !record.contains_key("master-host")
+        || is_master && !record.contains_key("master-host")
     {
-        return (has("master") || has("s_down") || has("o_down")).then_some(Part::Master);
+        return (is_master || is_down(record)).then_some(Part::Master);
     }
-    if has("slave") || has("replica") {
+    if record.has(RecordFlag::Replica) {
         Some(Part::Replica)
     } else {
-        has("sentinel").then_some(Part::Sentinel)
+        record.has(RecordFlag::Sentinel).then_some(Part::Sentinel)
     }
 }
 
 impl Watch {
     fn add_process(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
-        let ms = |key: &str| get(record, key).parse::<i64>().ok();
         let down = is_down(record);
         let greets = part == Part::Sentinel
             && down
-            && ms("last-hello-message").is_some_and(|age| age < self.max_hello_age());
-        let link_down_ms = ms("master-link-down-time").unwrap_or(0);
+            && record.number("last-hello-message").is_some_and(|age| age < self.max_hello_age());
+        let link_down_ms = record.number("master-link-down-time").unwrap_or(0);
         let stale = part == Part::Replica
             && !is_down(master)
-            && get(record, "master-link-status") == "err"
+            && record.flag("master-link-status") == Some(false)
             && link_down_ms > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
         if is_unconnected(record) {
             self.notes.push(tr!(
@@ -365,10 +361,11 @@ impl Watch {
                 link_down_ms / 1000
             ));
         }
+        let priority = record.count("slave-priority").and_then(|number| number.try_into().ok());
         self.processes.push(Process {
             part,
             down,
-            priority: get(record, "slave-priority").parse().unwrap_or(USUAL_PRIORITY),
+            priority: priority.unwrap_or(USUAL_PRIORITY),
             host: get(record, "ip").into(),
             addr,
             greets,

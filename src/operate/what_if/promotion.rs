@@ -65,10 +65,9 @@ impl Promotions {
 fn witness_at<'a>(evidence: &'a Evidence, address: &str) -> Option<&'a Witness> {
     let address = Address::parse(address);
     let mut records = evidence.witnesses.iter().flat_map(|witness| &witness.records);
-    let run_id =
-        records.find(|it| Address::of_record(it) == address).and_then(|it| it.get("runid"));
+    let run_id = records.find(|it| it.address() == address).and_then(|it| it.text("runid"));
     evidence.witnesses.iter().find(|witness| {
-        witness.address == address || run_id.is_some() && witness.fields.get("run_id") == run_id
+        witness.address == address || run_id.is_some() && witness.fields.text("run_id") == run_id
     })
 }
 

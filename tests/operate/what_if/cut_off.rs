@@ -26,6 +26,12 @@ fn says_when_another_reply_ends_early() {
     ] {
         let text = format!("{NODES}10.0.0.1:6379> {end}");
         let notes = Layout::read("t", text.as_bytes()).expect("a layout").notes;
-        assert!(notes[0].starts_with("the text may be incomplete"), "{end}: {notes:?}");
+        let lacks_value = end.ends_with("timeout\n");
+        let start = if lacks_value {
+            "the value of `cluster-node-timeout`"
+        } else {
+            "the text may be incomplete"
+        };
+        assert!(notes[0].starts_with(start), "{end}: {notes:?}");
     }
 }

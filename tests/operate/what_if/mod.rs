@@ -31,6 +31,7 @@ transcripts![
     moves,
     #[ignore = "slow: .ci/run long"]
     no_plan,
+    noted,
     one_table,
     partial_masters,
     partial_sentinels,

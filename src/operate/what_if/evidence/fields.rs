@@ -22,9 +22,10 @@ pub(super) fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) 
         for section in sections.into_iter().flatten() {
             if section.title == "Keyspace"
                 && let Some(fields) = replies.last_mut()
+                && !fields.contains_key("db0")
             {
                 // INFO omits empty databases.
-                fields.entry("db0".into()).or_insert_with(|| "keys=0".into());
+                fields.insert("db0".into(), "keys=0".into());
             }
             for (name, value) in section.fields {
                 add_info_field(&mut replies, name, value);
@@ -32,7 +33,7 @@ pub(super) fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) 
         }
     }
     if replies.is_empty() && question.starts_with("info keyspace") && is_inside {
-        replies.push(Fields::from([("db0".into(), "keys=0".into())]));
+        replies.push(Fields::from_iter([("db0", "keys=0")]));
     }
     replies
 }
@@ -45,7 +46,7 @@ fn add_info_field(replies: &mut Vec<Fields>, name: String, value: String) {
         Some(fields) if may_repeat || !fields.contains_key(&name) => {
             fields.insert(name, value);
         }
-        _ => replies.push(Fields::from([(name, value)])),
+        _ => replies.push(Fields::from_iter([(name, value)])),
     }
 }
 
@@ -53,7 +54,7 @@ fn add_info_field(replies: &mut Vec<Fields>, name: String, value: String) {
 pub(super) fn short_reply(question: &Question, lines: &[NumberedLine<'_>]) -> Option<Fields> {
     if question.starts_with("config get") {
         let mut settings = records::settings(lines).ok()?;
-        settings.retain(|name, _| !name.contains("pass") && !name.ends_with("auth"));
+        settings.retain(|name| !name.contains("pass") && !name.ends_with("auth"));
         return Some(settings);
     }
     let words = records::words(lines);
@@ -61,17 +62,20 @@ pub(super) fn short_reply(question: &Question, lines: &[NumberedLine<'_>]) -> Op
     if question.starts_with("cluster countkeysinslot") {
         let slot = question.command.get(2)?.parse().ok()?;
         let [count] = words[..] else { return None };
-        return Some(Fields::from([(count_field(slot), count.parse::<u64>().ok()?.to_string())]));
+        return Some(Fields::from_iter([(
+            count_field(slot),
+            count.parse::<u64>().ok()?.to_string(),
+        )]));
     }
     match (question.command.first()?.as_str(), &words[..]) {
         ("ping", ["PONG"]) => Some(Fields::new()),
         ("sentinel", [id]) if question.starts_with("sentinel myid") => {
-            Some(to_fields(&[("myid", id)]))
+            Some(Fields::from_iter([("myid", *id)]))
         }
-        ("pubsub", [HELLO, count]) => Some(to_fields(&[(HELLO, count)])),
+        ("pubsub", [HELLO, count]) => Some(Fields::from_iter([(HELLO, *count)])),
         ("dbsize", [count]) => {
             let count: u64 = count.parse().ok()?;
-            Some(to_fields(&[("db0", &format!("keys={count}"))]))
+            Some(Fields::from_iter([("db0", format!("keys={count}"))]))
         }
         ("role", words) => role_reply(words),
         _ => None,
@@ -81,23 +85,21 @@ pub(super) fn short_reply(question: &Question, lines: &[NumberedLine<'_>]) -> Op
 fn role_reply(words: &[&str]) -> Option<Fields> {
     match *words {
         ["master", offset, ..] => {
-            Some(to_fields(&[("role", "master"), ("master_repl_offset", offset)]))
+            Some(Fields::from_iter([("role", "master"), ("master_repl_offset", offset)]))
         }
         ["slave", host, port, state, offset] => {
             let mut pairs = vec![("role", "slave"), ("master_host", host), ("master_port", port)];
             if state == "connected" {
                 pairs.extend([("master_link_status", "up"), ("slave_repl_offset", offset)]);
             } else {
-                // Without a link, the offset is -1.
-                pairs.push(("master_link_status", "down"));
+                // Without a link, the offset is -1. Any other word stays unreadable.
+                let is_down = ["none", "connect", "connecting", "handshake", "sync", "unknown"]
+                    .contains(&state);
+                pairs.push(("master_link_status", if is_down { "down" } else { state }));
             }
-            Some(to_fields(&pairs))
+            Some(Fields::from_iter(pairs))
         }
-        ["sentinel", ..] => Some(to_fields(&[("redis_mode", "sentinel")])),
+        ["sentinel", ..] => Some(Fields::from_iter([("redis_mode", "sentinel")])),
         _ => None,
     }
-}
-
-fn to_fields(pairs: &[(&str, &str)]) -> Fields {
-    pairs.iter().map(|&(name, value)| (name.into(), value.into())).collect()
 }

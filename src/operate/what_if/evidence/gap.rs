@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use super::records::records;
 use super::trouble::{TroubleLine, trouble};
-use super::{Fields, Silence, Witness};
+use super::{Address, Silence, Witness};
 use crate::slot::SLOTS;
 use engine::base::{Bilingual, Error, tr};
-use engine::params::{Config, Source, directive};
 use engine::redis_output::paste::Exchange;
 use engine::redis_output::{NodeName, NodesText};
 
@@ -22,8 +21,8 @@ pub(crate) enum Gap {
     NoMyself,
     /// The last reply ends too early, in this line.
     PartialReply(usize),
-    /// This setting has a value that no server prints.
-    BadValue(String),
+    /// This field, from the process at this address, has a value that no server prints.
+    BadValue(String, Option<Address>),
     /// The last line has no line end. Many complete pastes have none either.
     OpenEnd(usize),
     /// The text ends with the question in this line, as it also does if the process hangs.
@@ -52,7 +51,7 @@ impl Gap {
     pub fn describe(&self) -> String {
         let sign = self.sign();
         match self {
-            Gap::NotJoined | Gap::MissingRows(_) => sign,
+            Gap::NotJoined | Gap::MissingRows(_) | Gap::BadValue(..) => sign,
             Gap::PartialRow(_) => tr!("the text is incomplete: {sign}", "文本不完整：{sign}"),
             _ => tr!("the text may be incomplete: {sign}", "文本可能不完整：{sign}"),
         }
@@ -77,7 +76,11 @@ impl Gap {
                 "the last reply ends too early, in line {line}",
                 "最后一条回复在第 {line} 行提前结束"
             ),
-            Gap::BadValue(name) => {
+            Gap::BadValue(name, Some(address)) => tr!(
+                "the value of `{name}` from {address} cannot be read",
+                "无法读取 {address} 给出的 `{name}` 的值"
+            ),
+            Gap::BadValue(name, None) => {
                 tr!("the value of `{name}` cannot be read", "无法读取 `{name}` 的值")
             }
             Gap::Unanswered(line) => tr!(
@@ -137,8 +140,10 @@ pub(super) fn in_replies(
     exchanges: &[Exchange<'_>],
     open_line: Option<usize>,
 ) -> Option<Gap> {
-    if let Some(name) = witnesses.iter().find_map(unreadable_setting) {
-        return Some(Gap::BadValue(name.clone()));
+    for witness in witnesses {
+        if let Some(name) = witness.unreadable_field() {
+            return Some(Gap::BadValue(name.into(), witness.address.clone()));
+        }
     }
     if exchanges.last().is_some_and(waits_for_join) {
         return Some(Gap::NotJoined);
@@ -238,25 +243,6 @@ fn is_short_list(exchange: &Exchange<'_>, asked: Option<&Witness>) -> bool {
         return false;
     };
     let mut known = asked.into_iter().flat_map(|witness| &witness.records);
-    let counted = known.find_map(|record| record.get(count)?.parse::<usize>().ok());
+    let counted = known.find_map(|record| usize::try_from(record.count(count)?).ok());
     counted > Some(records(&exchange.output).unwrap_or_default().len())
-}
-
-fn unreadable_setting(witness: &Witness) -> Option<&String> {
-    let mut config = Config::default();
-    for (name, value) in &witness.fields {
-        let matters = name.starts_with("cluster-") || name.starts_with("min-");
-        if matters && directive(name).is_some() && config.set(name, &[value], Source::File).is_err()
-        {
-            return Some(name);
-        }
-    }
-    witness.records.iter().find_map(unreadable_number)
-}
-
-fn unreadable_number(record: &Fields) -> Option<&String> {
-    let names = ["failover-timeout", "parallel-syncs", "num-slaves", "slave-priority"];
-    let mut numbers = names.iter().filter_map(|name| record.get_key_value(*name));
-    let (name, _) = numbers.find(|(_, value)| value.parse::<i64>().is_err())?;
-    Some(name)
 }

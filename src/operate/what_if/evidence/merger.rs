@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::permissions::Permissions;
 use super::records::NumberedRecord;
-use super::{Address, Complaint, Fields, Silence, Witness};
+use super::{Address, Complaint, Fields, RecordFlag, Silence, Witness};
 use engine::redis_output::NodeName;
 use engine::redis_output::paste::{Question, View};
 
@@ -111,15 +111,13 @@ impl WitnessMerger {
     }
 
     pub fn add_fields(&mut self, source: &ReplySource, fields: Fields) {
-        let run_id = fields.get("run_id").cloned();
-        let own = |entry: &MergedWitness| entry.witness.fields.get("run_id").cloned();
+        let run_id = fields.text("run_id").map(String::from);
+        let own = |entry: &MergedWitness| entry.witness.fields.text("run_id").map(String::from);
         let index = self.find_or_add(source, |entry| differ(own(entry), run_id.clone()));
         let witness = self.mark_replied(index);
         // A new reply to INFO REPLICATION also replaces the fields that it lacks.
         if fields.contains_key("connected_slaves") {
-            witness
-                .fields
-                .retain(|name, _| !name.starts_with("master_") && !is_replica_field(name));
+            witness.fields.retain(|name| !name.starts_with("master_") && !is_replica_field(name));
         }
         witness.fields.extend(fields);
         if run_id.is_some()
@@ -221,9 +219,9 @@ impl WitnessMerger {
     }
 
     fn listed_address(&self, witness: &Witness) -> Option<Address> {
-        let run_id = witness.fields.get("run_id")?;
+        let run_id = witness.fields.text("run_id")?;
         let mut records = self.entries.iter().flat_map(|entry| &entry.witness.records);
-        Address::of_record(records.find(|record| record.get("runid") == Some(run_id))?)
+        records.find(|record| record.text("runid") == Some(run_id))?.address()
     }
 
     /// Like [`WitnessMerger::find_or_add`], for a reply that does not identify its process.
@@ -299,7 +297,7 @@ fn is_replica_field(name: &str) -> bool {
 fn peers(witness: &Witness) -> BTreeSet<Address> {
     let sentinels =
         witness.records.iter().filter(|record| list_of(record) == RecordList::Sentinels);
-    sentinels.filter_map(Address::of_record).collect()
+    sentinels.filter_map(Fields::address).collect()
 }
 
 /// The reply that a record is part of.
@@ -312,8 +310,8 @@ enum RecordList {
 
 fn list_of(record: &Fields) -> RecordList {
     if record.contains_key("quorum") {
-        RecordList::Master(record.get("name").cloned())
-    } else if record.get("flags").is_some_and(|flags| flags.contains("sentinel")) {
+        RecordList::Master(record.text("name").map(String::from))
+    } else if record.has(RecordFlag::Sentinel) {
         RecordList::Sentinels
     } else {
         RecordList::Replicas

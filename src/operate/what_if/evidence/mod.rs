@@ -18,6 +18,7 @@ mod surroundings;
 #[cfg(test)]
 mod tests;
 mod trouble;
+mod values;
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ pub(crate) use connection::Connection;
 use engine::base::{Bilingual, Error, error, text, tr};
 pub(crate) use engine::redis_output::Address;
 use engine::redis_output::paste::CliLogin;
-use engine::redis_output::{NodeName, NodesText, subfields};
+use engine::redis_output::{NodeName, NodesText};
 pub(crate) use gap::Gap;
 pub(crate) use permissions::Hindrance;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
@@ -33,9 +34,7 @@ pub(crate) use records::{NumberedRecord, Records};
 pub(crate) use skim::skim;
 pub(crate) use slots::{SlotClaims, count_field, counted_keys};
 pub(crate) use trouble::HUNG;
-
-/// The fields of a reply, by name.
-pub(crate) type Fields = BTreeMap<String, String>;
+pub(crate) use values::{Eviction, Fields, RecordFlag, Role};
 
 /// The channel to which each sentinel subscribes on each server. It is also the name of the field
 /// that holds the number of its subscribers.
@@ -73,8 +72,7 @@ impl Evidence {
 
     /// Lists the servers that say that they are masters. `None` if none does.
     fn running_masters(&self) -> Option<String> {
-        let is_master =
-            |witness: &&Witness| witness.fields.get("role").is_some_and(|r| r == "master");
+        let is_master = |witness: &&Witness| witness.fields.role() == Some(Role::Master);
         let masters = self.witnesses.iter().filter(is_master);
         let names = Vec::from_iter(masters.filter_map(|w| Some(w.address.as_ref()?.to_string())));
         (!names.is_empty()).then(|| names.join(", "))
@@ -206,18 +204,19 @@ impl Witness {
     /// Returns the addresses of the replicas that a master lists in INFO. `redis-cli --rdb` is
     /// listed too, but without a port.
     pub fn connected_replicas(&self) -> Vec<Address> {
-        let lines = (0..).map_while(|number| self.fields.get(&format!("slave{number}")));
-        let address = |line: &String| {
-            let pairs = subfields(line).into_iter().map(|(k, v)| (k.to_string(), v.to_string()));
-            Address::of_record(&pairs.collect()).filter(|address| address.port > 0)
-        };
-        lines.filter_map(address).collect()
+        let lines = self.fields.numbered("slave").into_values();
+        lines.filter_map(Fields::address).filter(|address| address.port > 0).collect()
+    }
+
+    /// Returns the name of a field, of its own or in a record, whose value cannot be read.
+    pub fn unreadable_field(&self) -> Option<&str> {
+        self.fields.unreadable().or_else(|| self.records.iter().find_map(Fields::unreadable))
     }
 
     /// Returns whether the process is a sentinel that does not monitor the master in question.
     pub fn lacks_the_master(&self) -> bool {
         matches!(&self.silence, Some(Silence::Error(error)) if error.contains("No such master"))
-            || self.fields.get("sentinel_masters").is_some_and(|count| count == "0")
+            || self.fields.count("sentinel_masters") == Some(0)
     }
 }
 

@@ -250,7 +250,7 @@ impl Witness {
     /// Returns what keeps the sentinels from promoting this server, or may do so.
     pub fn hindrance(&self) -> Option<Hindrance> {
         let permissions = &self.permissions;
-        let subscribers = self.fields.get(HELLO).and_then(|count| count.parse().ok());
+        let subscribers = self.fields.count(HELLO).and_then(|count| count.try_into().ok());
         let users = match permissions.users(subscribers) {
             Ok(users) => users,
             Err(unknown) => return permissions.hindrance_of(Err(unknown)),

@@ -299,7 +299,7 @@ impl ReplyCollector<'_> {
             self.records(&source, records);
             if question.starts_with("sentinel masters") && !question.is_filtered {
                 if is_empty {
-                    let count = Fields::from([("sentinel_masters".into(), "0".into())]);
+                    let count = Fields::from_iter([("sentinel_masters", "0")]);
                     self.merger.add_fields(&source, count);
                 }
                 self.merger.mark_all_masters_listed(&source);
@@ -351,7 +351,7 @@ impl ReplyCollector<'_> {
         let mut source = source.clone();
         let mut own: Vec<NumberedRecord> = Vec::new();
         for (line, record) in records {
-            let is_same = |(_, other): &NumberedRecord| other.get("name") == record.get("name");
+            let is_same = |(_, other): &NumberedRecord| other.text("name") == record.text("name");
             if record.contains_key("quorum") && own.iter().any(is_same) {
                 self.merger.add_records(&source, std::mem::take(&mut own));
                 source = ReplySource::default();
@@ -365,5 +365,5 @@ impl ReplyCollector<'_> {
 /// Returns the node that `redis-cli --cluster check` has asked.
 fn checked_node(lines: &[NumberedLine<'_>]) -> Option<Address> {
     let (_, rest) = lines.iter().rev().find_map(|(_, line)| line.split_once("(using node "))?;
-    Address::parse(rest.trim_end().strip_suffix(')')?)
+    Address::parse(rest.split_once(')')?.0)
 }

@@ -16,7 +16,7 @@ pub(crate) fn count_field(slot: u16) -> String {
 /// Returns the sum of all replies to CLUSTER COUNTKEYSINSLOT.
 pub(crate) fn counted_keys(fields: &Fields) -> u64 {
     let counts = fields.iter().filter(|(name, _)| name.starts_with(COUNT));
-    counts.filter_map(|(_, count)| count.parse().ok()).fold(0, u64::saturating_add)
+    counts.filter_map(|(name, _)| fields.count(name)).fold(0, u64::saturating_add)
 }
 
 /// What the tables of a cluster say about its slots. A node's own table says what it claims, and

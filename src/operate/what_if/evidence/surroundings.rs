@@ -1,9 +1,8 @@
 //! What the replies show of the things that no rehearsal has: other groups, hosts and files.
 
-use super::{Evidence, Fields, Witness};
+use super::{Evidence, Fields, RecordFlag, Witness};
 use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::hazards::OtherGroups;
-use engine::redis_output::subfields;
 
 impl Evidence {
     /// Adds the login, and what decides whether a plan for `group` has a hazard.
@@ -32,17 +31,16 @@ impl Evidence {
     pub fn other_groups(&self, group: &str) -> OtherGroups {
         let mut groups = OtherGroups::default();
         for witness in &self.witnesses {
-            let lines =
-                Vec::from_iter((0..).map_while(|n| witness.fields.get(&format!("master{n}"))));
+            let lines = witness.fields.numbered("master");
             // In TILT mode, a sentinel does not update the status.
-            let is_current = witness.fields.get("sentinel_tilt").is_none_or(|tilt| tilt == "0");
-            for line in &lines {
-                let pairs = subfields(line);
-                let is_healthy = is_current && pairs.contains(&("status", "ok"));
-                for (key, name) in pairs {
-                    if key == "name" && name != group && !is_healthy {
-                        groups.doubtful.insert(name.into());
-                    }
+            let is_current = witness.fields.flag("sentinel_tilt") != Some(true);
+            for line in lines.values() {
+                let is_healthy = is_current && line.record_flags() == Some(&[]);
+                if let Some(name) = line.text("name")
+                    && name != group
+                    && !is_healthy
+                {
+                    groups.doubtful.insert(name.into());
                 }
             }
             if witness.master_count() > 0 || witness.fields.contains_key("sentinel_masters") {
@@ -55,8 +53,8 @@ impl Evidence {
 
     /// Returns the number of groups that a sentinel monitors, if the replies show it.
     fn group_count(&self, sentinel: &Witness) -> Option<usize> {
-        if let Some(count) = sentinel.fields.get("sentinel_masters") {
-            return count.parse().ok();
+        if sentinel.fields.contains_key("sentinel_masters") {
+            return sentinel.fields.count("sentinel_masters")?.try_into().ok();
         }
         if sentinel.lists_all_masters {
             return Some(sentinel.master_count());
@@ -70,10 +68,10 @@ impl Evidence {
 
 /// Returns how many groups the sentinel of a record has in common with the one that replied.
 fn common_groups(record: &Fields) -> Option<usize> {
-    if !record.get("flags")?.contains("sentinel") {
+    if !record.has(RecordFlag::Sentinel) {
         return None;
     }
-    record.get("link-refcount")?.parse().ok()
+    record.count("link-refcount")?.try_into().ok()
 }
 
 impl Witness {
@@ -83,7 +81,7 @@ impl Witness {
 
     /// Returns the path of a server's dump, also from replies that it gave before it stopped.
     fn dump(&self) -> Option<String> {
-        let dir = self.fields.get("dir")?.trim_end_matches('/');
-        Some(format!("{dir}/{}", self.fields.get("dbfilename")?))
+        let dir = self.fields.text("dir")?.trim_end_matches('/');
+        Some(format!("{dir}/{}", self.fields.text("dbfilename")?))
     }
 }

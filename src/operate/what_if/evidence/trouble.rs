@@ -44,7 +44,7 @@ pub(super) fn trouble(line: &str) -> Option<TroubleLine> {
     if let Some(rest) = line.strip_prefix("Could not connect to ") {
         return Some(no_connection(rest).unwrap_or(TroubleLine::Complaint));
     }
-    if line == HUNG {
+    if line.starts_with(HUNG) {
         return Some(TroubleLine::NoReply(Silence::Hung));
     }
     if line == "^C" || line.contains("called without any password configured") {

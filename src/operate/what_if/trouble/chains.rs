@@ -2,7 +2,6 @@
 
 use super::deployment::Deployment;
 use super::node::ObservedNode;
-use crate::operate::what_if::evidence::Address;
 use crate::scenario::mixed_cluster::MixedCluster;
 use crate::scenario::mixes::{Mix, ShardMember, mixes};
 use engine::params::Config;
@@ -10,9 +9,7 @@ use engine::params::Config;
 impl Deployment {
     /// Returns the node that a replica names as its master.
     pub fn followed(&self, replica: usize) -> Option<usize> {
-        let node = &self.nodes[replica];
-        let host = node.field("master_host")?.into();
-        let address = Address { host, port: node.field("master_port")?.parse().ok()? };
+        let address = self.nodes[replica].fields.master()?;
         self.nodes.iter().position(|master| master.contact.address.as_ref() == Some(&address))
     }
 

@@ -33,7 +33,7 @@ impl Deployment {
         let shard = node.master.unwrap_or(server);
         let source = if !node.is_running() {
             CopySource::Files
-        } else if self.is_in_sync(server) && node.field("slave_read_only") != Some("0") {
+        } else if self.is_in_sync(server) && node.fields.flag("slave_read_only") != Some(false) {
             CopySource::Master
         } else {
             CopySource::Memory

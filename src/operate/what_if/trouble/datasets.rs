@@ -65,7 +65,7 @@ impl Deployment {
         let node = &self.nodes[replica];
         let master = self.followed(replica).map(|master| &self.nodes[master]);
         node.is_running()
-            && node.field("master_link_status") == Some("up")
+            && node.fields.flag("master_link_status") == Some(true)
             && !node.has_lost_touch()
             && master.is_some_and(|master| master.is_running() && master.is_master())
     }

@@ -1,13 +1,13 @@
 //! A deployment as the evidence shows it: how it was when it was healthy, and what has changed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::node::ObservedNode;
 use super::replay::Replay;
 use crate::analysis::advice::SMALLEST_CLUSTER;
 use crate::analysis::advice::directory::Directory;
-use crate::operate::what_if::evidence::{Fields, VERSION_CHECK};
+use crate::operate::what_if::evidence::VERSION_CHECK;
 use crate::slot::SlotSet;
 use engine::base::{Dur, Id as _};
 use engine::params::Source;
@@ -110,21 +110,21 @@ impl Deployment {
 
     /// Gives each server its own settings, or else those of the first one that has shown them.
     fn copy_settings(&mut self) {
-        let mut usual = Fields::new();
+        let mut usual = BTreeMap::new();
         for node in self.nodes.iter().rev() {
             let settings = node.fields.iter().filter(|(name, _)| is_shared_setting(name));
-            usual.extend(settings.map(|(name, value)| (name.clone(), value.clone())));
+            usual.extend(settings.map(|(name, value)| (name.to_string(), value.to_string())));
         }
         for node in self.nodes.iter_mut().filter(|node| !node.is_sentinel()) {
             for (name, value) in &usual {
-                let value = node.fields.get(name).unwrap_or(value).clone();
+                let value = node.field(name).unwrap_or(value).to_string();
                 // A value that the simulator does not accept shows up as a difference.
                 let _ = node.conf().set(name, &[&value], Source::File);
             }
-            if let Some(check) = node.fields.get(VERSION_CHECK).cloned() {
+            if let Some(check) = node.field(VERSION_CHECK).map(String::from) {
                 let _ = node.conf().set(VERSION_CHECK, &[&check], Source::File);
             }
-            node.conf().replica_read_only = node.field("slave_read_only") != Some("0");
+            node.conf().replica_read_only = node.fields.flag("slave_read_only") != Some(false);
         }
     }
 
@@ -185,8 +185,7 @@ impl Deployment {
 
     /// Returns whether some sentinel sends its clients to a server that runs as a replica.
     pub fn has_misled_clients(&self) -> bool {
-        let is_named_replica =
-            |node: &ObservedNode| !node.claims.is_empty() && node.field("role") == Some("slave");
+        let is_named_replica = |node: &ObservedNode| !node.claims.is_empty() && node.is_replica();
         !self.is_cluster()
             && self.nodes.iter().any(|node| node.is_running() && is_named_replica(node))
     }

@@ -1,12 +1,12 @@
 //! Turns a deployment into the draft of a scenario, for `new --from`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::deployment::Deployment;
 use super::node::ObservedNode;
 use super::{Assumptions, read_deployment};
 use crate::operate::what_if::Layout;
-use crate::operate::what_if::evidence::{Fields, Reading};
+use crate::operate::what_if::evidence::Reading;
 use crate::operate::what_if::sentinels::{ASKED, Watch, is_sentinel};
 use crate::scenario::draft::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Sentinels, Settings};
 use crate::slot::SlotSet;
@@ -14,6 +14,7 @@ use crate::support::report::{abbreviated_names, sentence};
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{Config, any_directive, strange_to};
 use engine::redis::rules::Version;
+use engine::redis_output::paste::without_notes;
 
 const PRIORITY: &str = "replica-priority";
 const NO_FAILOVER: &str = "cluster-replica-no-failover";
@@ -38,7 +39,7 @@ pub(crate) fn draft(
     } else {
         Layout::of(&reading, Lang::current())?;
     }
-    let known_version = wanted.or_else(|| Version::detect(text));
+    let known_version = wanted.or_else(|| Version::detect(&without_notes(text)));
     let assumed = Assumptions {
         version: known_version.unwrap_or(Version::NEWEST_REDIS),
         overrides_versions: wanted.is_some(),
@@ -165,7 +166,7 @@ fn draft_nodes(
     servers: &[(&ObservedNode, Option<usize>)],
     remarks: &mut Remarks,
 ) -> Vec<DraftNode> {
-    let mut usual = Fields::from_iter(servers.iter().rev().flat_map(|(node, _)| node.settings()));
+    let mut usual = BTreeMap::from_iter(servers.iter().rev().flat_map(|(node, _)| node.settings()));
     usual.retain(|name, _| name != PRIORITY && name != NO_FAILOVER);
     let mut without_effect = BTreeSet::new();
     let mut nodes = Vec::new();
@@ -203,15 +204,15 @@ impl ObservedNode {
     }
 
     /// Returns the directives that its replies show, and those that the others list for it.
-    fn settings(&self) -> Fields {
+    fn settings(&self) -> BTreeMap<String, String> {
         let yes_or_no = |is_on: bool| if is_on { "yes" } else { "no" }.to_string();
-        let mut settings = Fields::from([
+        let mut settings = BTreeMap::from([
             (PRIORITY.into(), self.spec.conf.replica_priority.to_string()),
             (NO_FAILOVER.into(), yes_or_no(self.spec.conf.cluster_replica_no_failover)),
         ]);
-        for (name, value) in &self.fields {
+        for (name, value) in self.fields.iter() {
             if let Some(known) = any_directive(name) {
-                settings.insert(known.name.into(), value.clone());
+                settings.insert(known.name.into(), value.into());
             }
         }
         // Each simulated server has a disk of its own.
@@ -219,8 +220,8 @@ impl ObservedNode {
         for (field, name) in [("configured_hz", "hz"), ("repl_backlog_size", "repl-backlog-size")] {
             settings.extend(self.field(field).map(|value| (name.into(), value.into())));
         }
-        if let Some(flag) = self.field("aof_enabled") {
-            settings.insert("appendonly".into(), yes_or_no(flag == "1"));
+        if let Some(flag) = self.fields.flag("aof_enabled") {
+            settings.insert("appendonly".into(), yes_or_no(flag));
         }
         settings
     }

@@ -6,7 +6,7 @@ use super::takeover::lacks_config;
 use super::{ForecastObstacle, causes, meanings};
 use crate::analysis::advice::standing::Writes;
 use crate::analysis::explain::gate::Gate;
-use crate::operate::what_if::evidence::{Complaint, Evidence};
+use crate::operate::what_if::evidence::{Complaint, Evidence, Gap};
 use engine::base::tr;
 
 pub(super) struct TroubleFacts {
@@ -15,7 +15,8 @@ pub(super) struct TroubleFacts {
     /// Those of the facts that need `-v`, because the table or a warning has their gist.
     pub details: Vec<String>,
     pub gate: Option<Gate>,
-    /// Whether an error may hide that clients cannot write, or that no failover would work.
+    /// Whether an error or an unreadable value may hide that clients cannot write, or that no
+    /// failover would work.
     pub has_errors: bool,
 }
 
@@ -34,7 +35,8 @@ impl TroubleFacts {
             if knows_all_data { deployment.conflicts_with_files() } else { Vec::new() };
         details.extend(deployment.absences());
         let errors = errors(deployment);
-        let has_errors = !errors.is_empty();
+        let has_bad_value = matches!(evidence.gap, Some(Gap::BadValue(..)));
+        let has_errors = !errors.is_empty() || has_bad_value;
 
         let (mut all, gate) = causes::of_masters(deployment);
         all.extend(errors);
@@ -53,7 +55,8 @@ impl TroubleFacts {
         all.extend(deployment.findings.caveats.iter().cloned());
 
         // Refused questions, and a gap in the text that hides no node, are not trouble themselves.
-        if all.is_empty() && !evidence.gap.as_ref().is_some_and(|gap| gap.hides_nodes()) {
+        if all.is_empty() && !has_bad_value && !evidence.gap.as_ref().is_some_and(Gap::hides_nodes)
+        {
             if verdict.standing().is_none_or(|standing| standing.is_writable()) {
                 return None;
             }

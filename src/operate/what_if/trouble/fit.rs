@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use super::deployment::{Deployment, OWN_SETTINGS};
 use super::lookup::{NodeLookup, ReplyOrigin};
 use super::node::{ObservedNode, Presence};
-use super::statements::{ReplyDifference, Statements, TopicNode};
+use super::statements::{ReplyDifference, Statements, Texts, TopicNode};
 use super::symptom::Symptom;
-use crate::operate::what_if::evidence::{Address, Asked, Evidence, Fields, HELLO, Witness};
+use crate::operate::what_if::evidence::{Asked, Evidence, Fields, HELLO, RecordFlag, Witness};
 use crate::operate::what_if::evidence::{count_field, questions};
 use engine::base::{Dur, Id as _};
 use engine::redis_output::{NodeFlags, NodeLine, parse_info};
@@ -64,9 +64,6 @@ const HARMLESS_FIELDS: [&str; 13] = [
     // Sentinels without a majority try again and again.
     "failover-state",
 ];
-
-/// The flags of a sentinel's record that come and go during failover attempts.
-const TRANSIENT_FLAGS: [&str; 3] = ["failover_in_progress", "master_down", "force_failover"];
 
 /// For how long a question waits for a simulated process that is busy.
 const MAX_BUSY_TIME: Dur = Dur::ms(500);
@@ -159,7 +156,7 @@ fn statements(
         }
     }
     for record in &witness.records {
-        if let Some(&node) = Address::of_record(record).and_then(|at| names.addresses.get(&at)) {
+        if let Some(&node) = record.address().and_then(|at| names.addresses.get(&at)) {
             all.add(
                 Some(TopicNode { node, is_former: false }),
                 record_fields(&deployment.nodes[node], record),
@@ -174,16 +171,16 @@ fn own_fields(
     speaker: usize,
     fields: &Fields,
     names: &NodeLookup,
-) -> Fields {
+) -> Texts {
     let node = &deployment.nodes[speaker];
-    let mut kept = fields.clone();
-    kept.retain(|name, value| !is_harmless(name, value) && name != HELLO && name != "dir");
+    let mut kept = without_harmless(fields);
+    kept.retain(|name, _| name != HELLO && name != "dir");
     kept.retain(|name, _| !OWN_SETTINGS.iter().any(|start| name.starts_with(start)));
     if node.faults.is_too_old {
         // The simulated replica is set not to take over, which spares simulating its age.
         kept.retain(|name, _| !name.ends_with("no-failover") && name != "slave_priority");
     }
-    if let Some(address) = Address::of_master(fields) {
+    if let Some(address) = fields.master() {
         let master = names.addresses.get(&address).copied();
         // It takes a replica up to a minute to notice a silent master.
         if master.is_some_and(|master| !deployment.nodes[master].is_running()) {
@@ -195,7 +192,8 @@ fn own_fields(
     }
     for slot in deployment.doubts.slots.iter() {
         let name = count_field(slot);
-        let has_keys = kept.remove(&name).is_some_and(|count| count != "0");
+        let has_keys = fields.count(&name) > Some(0);
+        kept.remove(&name);
         // A real node may hide keys, so a simulated one may have some where it shows none.
         if has_keys || names.origin == ReplyOrigin::Simulated && node.is_master() {
             kept.insert(name, if has_keys { "1+" } else { "0" }.into());
@@ -209,10 +207,10 @@ fn line_fields(
     subject: TopicNode,
     line: &NodeLine,
     names: &NodeLookup,
-) -> Fields {
+) -> Texts {
     let node = &deployment.nodes[subject.node];
     let slots = super::cluster::slots_of(line).to_string();
-    let mut fields = Fields::from([("slots".into(), slots)]);
+    let mut fields = Texts::from([("slots".into(), slots)]);
     // A silent node without slots takes no part in elections.
     if line.slots.is_empty() && (subject.is_former || !node.is_running()) {
         return fields;
@@ -230,19 +228,27 @@ fn line_fields(
     fields
 }
 
-fn record_fields(subject: &ObservedNode, record: &Fields) -> Fields {
-    let mut kept = record.clone();
-    kept.retain(|name, value| !is_harmless(name, value) && name != "ip" && name != "port");
+fn record_fields(subject: &ObservedNode, record: &Fields) -> Texts {
+    let mut kept = without_harmless(record);
+    kept.retain(|name, _| name != "ip" && name != "port");
     let flags = kept.remove("flags").unwrap_or_default();
     let mut flags = Vec::from_iter(flags.split(','));
-    flags.retain(|flag| !TRANSIENT_FLAGS.contains(flag));
-    if !subject.is_running() {
+    flags.retain(|word| match RecordFlag::parse(word) {
+        Some(RecordFlag::Transient) => false,
         // Only the verdict on a silent master decides anything.
-        let is_master = flags.contains(&"master");
-        flags.retain(|flag| *flag != "disconnected" && (is_master || *flag != "s_down"));
-    }
+        Some(RecordFlag::Disconnected) => subject.is_running(),
+        Some(RecordFlag::SubjectivelyDown) => {
+            subject.is_running() || record.has(RecordFlag::Master)
+        }
+        _ => true,
+    });
     kept.insert("flags".into(), flags.join(","));
     kept
+}
+
+fn without_harmless(fields: &Fields) -> Texts {
+    let kept = fields.iter().filter(|(name, text)| !is_harmless(name, text));
+    kept.map(|(name, text)| (name.into(), text.into())).collect()
 }
 
 fn is_harmless(name: &str, value: &str) -> bool {

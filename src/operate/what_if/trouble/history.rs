@@ -371,7 +371,7 @@ impl HistoryWriter<'_> {
         } else if node.faults.is_locked_out {
             self.command(index, "CONFIG SET masterauth wrong");
             self.command(index, "CLIENT KILL TYPE master");
-        } else if node.field("aof_last_write_status") == Some("err") {
+        } else if node.fields.flag("aof_last_write_status") == Some(false) {
             self.command(index, "CONFIG SET appendfsync everysec");
             self.act(Action::DiskFull { node: name, full: true });
             self.set(node.master.unwrap_or(index), "unsaved");

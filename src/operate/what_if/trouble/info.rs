@@ -2,7 +2,7 @@
 
 use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::{can_evict, share_over_limit};
-use crate::operate::what_if::evidence::count_field;
+use crate::operate::what_if::evidence::{Role, count_field};
 use engine::base::{Dur, Release};
 
 /// The replicas of a full cache are always a little over their limit.
@@ -10,18 +10,18 @@ const MAX_EVICTED_PERCENT: u64 = 5;
 
 impl ObservedNode {
     pub fn field(&self, name: &str) -> Option<&str> {
-        self.fields.get(name).map(String::as_str)
+        self.fields.text(name)
     }
 
     pub fn number(&self, name: &str) -> Option<i64> {
-        self.field(name)?.parse().ok()
+        self.fields.number(name)
     }
 
     /// Returns the number of keys, if the node was asked for it.
     pub fn keys(&self) -> Option<u64> {
-        let databases = self.fields.iter().filter(|(name, _)| name.starts_with("db"));
-        let count = |text: &str| text.strip_prefix("keys=")?.split(',').next()?.parse::<u64>().ok();
-        let counts: Vec<u64> = databases.filter_map(|(_, text)| count(text)).collect();
+        let databases = self.fields.numbered("db").into_values();
+        let counts: Vec<u64> =
+            databases.map(|database| database.count("keys")).collect::<Option<_>>()?;
         // The full reply to INFO has no line for an empty database.
         let is_known = !counts.is_empty() || self.fields.contains_key("uptime_in_seconds");
         is_known.then(|| counts.into_iter().fold(0, u64::saturating_add))
@@ -43,12 +43,12 @@ impl ObservedNode {
     }
 
     pub fn is_link_down(&self) -> bool {
-        self.field("master_link_status") == Some("down")
+        self.fields.flag("master_link_status") == Some(false)
     }
 
     pub fn has_disk_error(&self) -> bool {
         let statuses = ["aof_last_write_status", "rdb_last_bgsave_status"];
-        statuses.iter().any(|status| self.field(status) == Some("err"))
+        statuses.iter().any(|status| self.fields.flag(status) == Some(false))
     }
 
     pub fn seconds(&self, name: &str) -> Option<Dur> {
@@ -56,15 +56,19 @@ impl ObservedNode {
     }
 
     pub fn is_master(&self) -> bool {
-        self.field("role") == Some("master")
+        self.fields.role() == Some(Role::Master)
+    }
+
+    pub fn is_replica(&self) -> bool {
+        self.fields.role() == Some(Role::Replica)
     }
 
     pub fn is_loading(&self) -> bool {
-        self.field("loading") == Some("1")
+        self.fields.flag("loading") == Some(true)
     }
 
     pub fn is_syncing(&self) -> bool {
-        self.field("master_sync_in_progress") == Some("1")
+        self.fields.flag("master_sync_in_progress") == Some(true)
     }
 
     /// Returns for how long a replica has not heard from its master.
@@ -89,12 +93,12 @@ impl ObservedNode {
         if self.keys() == Some(0) {
             return Some(0);
         }
-        self.field(&count_field(slot))?.parse().ok()
+        self.fields.count(&count_field(slot))
     }
 
     /// Returns the percentage of its memory that a replica would free once it is a master.
     pub fn share_to_evict(&self) -> Option<u64> {
-        let evicts = self.field("role") == Some("slave") && can_evict(&self.fields);
+        let evicts = self.is_replica() && can_evict(&self.fields);
         if evicts { share_over_limit(&self.fields) } else { None }
     }
 
@@ -108,7 +112,7 @@ impl ObservedNode {
 
     /// Returns whether clients get no usable address of a node of a cluster.
     pub fn lacks_hostname(&self) -> bool {
-        self.field("cluster-preferred-endpoint-type") == Some("hostname")
+        self.fields.flag("cluster-preferred-endpoint-type") == Some(true)
             && self.field("cluster-announce-hostname") == Some("")
     }
 

@@ -90,7 +90,7 @@ impl Deployment {
         if self.nodes[replica].is_syncing() {
             let linked = (0..self.nodes.len()).filter(is_linked).count() as i64;
             if self.nodes[master].number("connected_slaves") == Some(linked) {
-                self.nodes[replica].fields.remove("master_sync_in_progress");
+                self.nodes[replica].fields.retain(|name| name != "master_sync_in_progress");
             }
         }
     }
@@ -103,7 +103,7 @@ impl Deployment {
         let is_explained = !head.is_running()
             || head.error.is_some()
             || head.is_loading()
-            || head.field("role") == Some("slave") && !self.is_in_sync(master)
+            || head.is_replica() && !self.is_in_sync(master)
             || head.faults.has_moved
             || head.faults.is_emptied;
         if !is_down || is_explained {

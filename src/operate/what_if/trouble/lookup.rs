@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::deployment::Deployment;
 use super::node::ObservedNode;
 use super::statements::TopicNode;
-use crate::operate::what_if::evidence::{Address, Evidence, Witness};
+use crate::operate::what_if::evidence::{Address, Evidence, Fields, Witness};
 use engine::base::Id as _;
 use engine::redis::Addr;
 use engine::trace::HostId;
@@ -50,8 +50,8 @@ impl NodeLookup {
                 TopicNode { node: host.index(), is_former: w.node_id(host) != Some(row.id) };
             names.ids.insert(w.names.node_name(row.id).to_string(), subject);
         }
-        let records = witness.records.iter().filter_map(Address::of_record);
-        for address in records.chain(Address::of_master(&witness.fields)) {
+        let records = witness.records.iter().filter_map(Fields::address);
+        for address in records.chain(witness.fields.master()) {
             let at = Addr { ip: engine::base::Address::parse(&address.host), port: address.port };
             names.addresses.extend(w.host_at(at).map(|host| (address, host.index())));
         }

@@ -44,6 +44,8 @@ mod statements;
 mod symptom;
 mod table;
 mod takeover;
+#[cfg(test)]
+mod tests;
 mod verdict;
 mod warnings;
 mod way_out;

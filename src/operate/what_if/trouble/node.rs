@@ -206,7 +206,7 @@ impl ObservedNode {
             self.is_witness = witness.table.is_some() || !witness.records.is_empty();
             self.replies = evidence.witnesses.iter().position(|w| std::ptr::eq(w, witness));
             if witness.fields.contains_key("role") {
-                self.fields.clear();
+                self.fields = Fields::new();
             }
             self.fields.extend(witness.fields.clone());
         }

@@ -4,6 +4,7 @@ use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
 use super::table::roughly;
+use crate::operate::what_if::evidence::Role;
 use crate::support::report::grouped;
 use engine::base::tr;
 
@@ -83,8 +84,8 @@ fn row(deployment: &Deployment, i: usize) -> ProcessRow<'_> {
 }
 
 fn role(deployment: &Deployment, node: &ObservedNode) -> String {
-    let is_replica = match node.field("role") {
-        Some(role) => role != "master",
+    let is_replica = match node.fields.role() {
+        Some(role) => role == Role::Replica,
         None if !deployment.is_cluster() => node.master.is_some(),
         None => node.claims.is_empty() && node.peer_view.was_following,
     };
@@ -121,7 +122,7 @@ fn running_state(node: &ObservedNode) -> ProcessState<'_> {
         symptom.code().map_or(ProcessState::Paused, ProcessState::Error)
     } else if node.faults.is_emptied {
         ProcessState::NewId
-    } else if node.field("cluster_state") == Some("fail") && !node.claims.is_empty() {
+    } else if node.fields.flag("cluster_state") == Some(false) && !node.claims.is_empty() {
         ProcessState::Error("CLUSTERDOWN")
     } else if node.faults.may_be_paused {
         ProcessState::MaybePaused
@@ -155,7 +156,7 @@ fn seen(deployment: &Deployment, node: &ObservedNode) -> Option<String> {
 
 fn lag(deployment: &Deployment, replica: usize) -> Option<String> {
     let node = &deployment.nodes[replica];
-    if node.field("role") != Some("slave") {
+    if !node.is_replica() {
         None
     } else if node.is_syncing() {
         Some(tr!("syncing", "正在同步"))
@@ -182,8 +183,8 @@ fn lag(deployment: &Deployment, replica: usize) -> Option<String> {
 }
 
 pub(super) fn saves(node: &ObservedNode) -> Option<Saves> {
-    Some(match (node.field("aof_enabled")?, node.field("save")) {
-        ("1", _) => Saves::Aof,
+    Some(match (node.fields.flag("aof_enabled")?, node.field("save")) {
+        (true, _) => Saves::Aof,
         // `save ""` turns snapshots off.
         (_, Some("")) => Saves::Nothing,
         (_, Some(_)) => Saves::Rdb,

@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::deployment::Deployment;
-use crate::operate::what_if::evidence::Fields;
 use engine::base::tr;
+
+/// The texts of some fields, by name.
+pub(super) type Texts = BTreeMap<String, String>;
 
 #[derive(Default)]
 pub(super) struct Statements(BTreeMap<ReplyTopic, String>);
@@ -42,7 +44,7 @@ pub(super) struct ReplyDifference {
 
 impl Statements {
     /// Adds the fields about a subject, or else about the speaker.
-    pub fn add(&mut self, subject: Option<TopicNode>, fields: Fields) {
+    pub fn add(&mut self, subject: Option<TopicNode>, fields: Texts) {
         self.0.insert(ReplyTopic { subject, aspect: TopicAspect::Presence }, String::new());
         for (name, value) in fields {
             // Only a damaged record has a value without a name, which counts as a difference.

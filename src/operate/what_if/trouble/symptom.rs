@@ -1,6 +1,6 @@
 //! The reasons to refuse writes that a server's INFO shows.
 
-use crate::operate::what_if::evidence::Fields;
+use crate::operate::what_if::evidence::{Eviction, Fields, Role};
 use crate::support::files::size;
 use engine::base::tr;
 use engine::service::Refusal;
@@ -15,32 +15,27 @@ pub(super) enum Symptom {
     Paused,
 }
 
-fn number(fields: &Fields, name: &str) -> Option<u64> {
-    fields.get(name)?.parse().ok()
-}
-
 impl Symptom {
     /// Returns why the server refuses writes, or would as a master.
     pub fn of(fields: &Fields) -> Option<Symptom> {
-        let is = |name: &str, value: &str| fields.get(name).is_some_and(|shown| shown == value);
         // A failed dump only stops writes with some settings, so it takes an error to be sure.
-        let has_misconf =
-            is("rdb_last_bgsave_status", "err") && fields.contains_key("errorstat_MISCONF");
-        let replicas = number(fields, "min_slaves_good_slaves");
+        let has_misconf = fields.flag("rdb_last_bgsave_status") == Some(false)
+            && fields.contains_key("errorstat_MISCONF");
+        let replicas = fields.count("min_slaves_good_slaves");
         // INFO only counts them if the setting is at least 1.
-        let needed = number(fields, "min-replicas-to-write").unwrap_or(1);
+        let needed = fields.count("min-replicas-to-write").unwrap_or(1);
         let lacks_replicas = replicas.is_some_and(|replicas| replicas < needed);
-        if is("loading", "1") {
+        if fields.flag("loading") == Some(true) {
             Some(Symptom::Loading)
         } else if share_over_limit(fields).is_some() && !can_evict(fields) {
             Some(Symptom::OutOfMemory)
-        } else if is("aof_last_write_status", "err") || has_misconf {
+        } else if fields.flag("aof_last_write_status") == Some(false) || has_misconf {
             Some(Symptom::DiskError)
-        } else if is("role", "master") && lacks_replicas {
+        } else if fields.role() == Some(Role::Master) && lacks_replicas {
             Some(Symptom::TooFewReplicas)
-        } else if is("master_failover_state", "waiting-for-sync") {
+        } else if fields.flag("master_failover_state") == Some(true) {
             Some(Symptom::PendingFailover)
-        } else if is("paused_actions", "write") || is("paused_actions", "all") {
+        } else if fields.flag("paused_actions") == Some(true) {
             Some(Symptom::Paused)
         } else {
             None
@@ -61,9 +56,8 @@ impl Symptom {
     /// Describes the symptom of the server with these fields, without a full stop. `None` if it is
     /// [known trouble](super::known).
     pub fn describe(self, name: &str, fields: &Fields) -> Option<String> {
-        let field = |name: &str| fields.get(name).map_or("?", String::as_str);
         Some(match self {
-            Symptom::Loading => match fields.get("loading_loaded_perc") {
+            Symptom::Loading => match fields.text("loading_loaded_perc") {
                 Some(part) => {
                     tr!("{name} is loading its data ({part}%)", "{name} 正在加载数据（{part}%）")
                 }
@@ -75,8 +69,8 @@ impl Symptom {
             }
             Symptom::DiskError => tr!("writes to disk fail on {name}", "{name} 写磁盘失败"),
             Symptom::TooFewReplicas => {
-                let good = field("min_slaves_good_slaves");
-                let needed = fields.get("min-replicas-to-write").map_or("≥ 1", String::as_str);
+                let good = fields.text("min_slaves_good_slaves").unwrap_or("?");
+                let needed = fields.text("min-replicas-to-write").unwrap_or("≥ 1");
                 tr!(
                     "{name} has too few replicas in sync: {good}, with min-replicas-to-write {needed}",
                     "{name} 保持同步的从节点太少：只有 {good} 个，而 min-replicas-to-write 为 {needed}"
@@ -88,9 +82,9 @@ impl Symptom {
 }
 
 pub(super) fn describe_memory(fields: &Fields) -> String {
-    let used = size(number(fields, "used_memory").unwrap_or(0));
-    let limit = size(number(fields, "maxmemory").unwrap_or(0));
-    let policy = fields.get("maxmemory_policy").map_or("?", String::as_str);
+    let used = size(fields.count("used_memory").unwrap_or(0));
+    let limit = size(fields.count("maxmemory").unwrap_or(0));
+    let policy = fields.text("maxmemory_policy").unwrap_or("?");
     tr!(
         "it uses {used}, with maxmemory {limit} and {policy}",
         "已用 {used}，maxmemory 为 {limit}，策略为 {policy}"
@@ -99,16 +93,18 @@ pub(super) fn describe_memory(fields: &Fields) -> String {
 
 /// Returns the percentage of a server's memory that is above its limit. `None` if none is.
 pub(super) fn share_over_limit(fields: &Fields) -> Option<u64> {
-    let limit = number(fields, "maxmemory").unwrap_or(0);
-    let uncounted = number(fields, "mem_not_counted_for_evict").unwrap_or(0);
-    let used = number(fields, "used_memory").unwrap_or(0).saturating_sub(uncounted);
+    let limit = fields.count("maxmemory").unwrap_or(0);
+    let uncounted = fields.count("mem_not_counted_for_evict").unwrap_or(0);
+    let used = fields.count("used_memory").unwrap_or(0).saturating_sub(uncounted);
     (limit > 0 && used > limit).then(|| (used - limit).saturating_mul(100) / used)
 }
 
 pub(super) fn can_evict(fields: &Fields) -> bool {
-    let policy = fields.get("maxmemory_policy").map_or("", String::as_str);
-    let mut databases = fields.iter().filter(|(name, _)| name.starts_with("db"));
-    let lacks_candidates =
-        policy.starts_with("volatile") && databases.all(|(_, db)| db.contains("expires=0"));
-    policy != "noeviction" && !lacks_candidates
+    match fields.eviction() {
+        Some(Eviction::Nothing) => false,
+        Some(Eviction::Expiring) => {
+            fields.numbered("db").values().any(|database| database.count("expires") != Some(0))
+        }
+        Some(Eviction::Any) | None => true,
+    }
 }

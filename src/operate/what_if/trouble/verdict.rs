@@ -48,12 +48,13 @@ fn accepts_writes(node: &ObservedNode) -> Option<bool> {
     }
     let refuses = node.faults.is_emptied
         || node.faults.sees_cluster_down
-        || node.field("role") == Some("slave")
+        || node.is_replica()
         || Symptom::of(&node.fields).is_some();
     match node.presence {
         Presence::Stopped | Presence::Frozen | Presence::Gone => Some(false),
         Presence::Unreachable | Presence::Silent => node.peer_view.is_marked_down.then_some(false),
         Presence::Running if refuses => Some(false),
+        Presence::Running if node.fields.unreadable().is_some() => None,
         Presence::Running if node.faults.may_be_paused || node.lacks_hostname() => None,
         Presence::Running => (node.was_asked && !node.has_disk_error()).then_some(true),
     }

@@ -16,7 +16,7 @@ use std::sync::Mutex;
 use super::{Address, Asked, Fields, Silence, SlotClaims, questions};
 use crate::support::files::{printable, shell_quote};
 use engine::base::{Bilingual, Error, error, listed, text};
-use engine::redis_output::{MAX_TEXT_BYTES, subfields};
+use engine::redis_output::MAX_TEXT_BYTES;
 use logins::Logins;
 use replies::{Lead, Visit};
 pub(crate) use shell::script;
@@ -152,7 +152,8 @@ fn count_keys(replies: &mut [Visit], logins: &Logins) {
     let mut jobs = Vec::new();
     for reply in replies {
         let slots = claims.to_count(&reply.witness);
-        if !slots.is_empty() && reply.witness.fields.get("db0").is_some_and(|db| db != "keys=0") {
+        let keys = reply.witness.fields.pairs("db0").and_then(|db| db.count("keys"));
+        if !slots.is_empty() && keys > Some(0) {
             jobs.push((reply, slots));
         }
     }
@@ -182,13 +183,10 @@ fn script_hint(target: &str) -> Bilingual {
 fn group_name(sentinel: &Address, info: &Fields, wanted: Option<&str>) -> Result<String, Error> {
     let mut names = Vec::new();
     let mut states = Vec::new();
-    for value in info.iter().filter(|(key, _)| key.starts_with("master")).map(|(_, value)| value) {
-        let fields = subfields(value);
-        let field =
-            |name: &str| fields.iter().find(|(key, _)| *key == name).map(|&(_, value)| value);
-        if let Some(name) = field("name") {
+    for line in info.numbered("master").into_values() {
+        if let Some(name) = line.text("name") {
             names.push(name);
-            states.push(format!("{name} ({})", field("status").unwrap_or("?")));
+            states.push(format!("{name} ({})", line.text("status").unwrap_or("?")));
         }
     }
     let problem = match (wanted, &names[..]) {

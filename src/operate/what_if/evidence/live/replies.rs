@@ -6,7 +6,7 @@ use super::logins::password_hint;
 use super::script_hint;
 use super::target::is_valid_address;
 use super::visit::{Login, query_process};
-use crate::operate::what_if::evidence::{Address, Asked, Evidence, Silence, Witness};
+use crate::operate::what_if::evidence::{Address, Asked, Evidence, RecordFlag, Silence, Witness};
 use crate::support::files::printable;
 use engine::base::{Bilingual, Error, Lang, text};
 use engine::redis_output::NodeFlags;
@@ -35,7 +35,7 @@ impl Visit {
     }
 
     pub fn is_cluster_node(&self) -> bool {
-        self.witness.fields.get("cluster_enabled").is_some_and(|value| value == "1")
+        self.witness.fields.flag("cluster_enabled") == Some(true)
     }
 
     /// Returns the witness, or an error that says why the process has given no reply at all.
@@ -67,7 +67,7 @@ impl Visit {
     /// Returns the node id and the run id of the process.
     pub fn ids(&self) -> impl Iterator<Item = String> {
         let node = self.witness.table.as_ref().and_then(|table| table.myself());
-        let run_id = self.witness.fields.get("run_id").cloned();
+        let run_id = self.witness.fields.text("run_id").map(String::from);
         node.map(|node| node.name.to_string()).into_iter().chain(run_id)
     }
 
@@ -86,14 +86,13 @@ impl Visit {
             }
         }
         for record in records {
-            let is_sentinel = record.get("flags").is_some_and(|flags| flags.contains("sentinel"));
-            let asked = if is_sentinel { first } else { Asked::Server };
-            add(Address::of_record(record), record.get("runid").cloned(), asked);
+            let asked = if record.has(RecordFlag::Sentinel) { first } else { Asked::Server };
+            add(record.address(), record.text("runid").map(String::from), asked);
         }
         let is_cluster = first == Asked::ClusterNode;
         if !is_cluster || self.lacks_address_of_master() {
             let asked = if is_cluster { first } else { Asked::Server };
-            add(Address::of_master(fields), None, asked);
+            add(fields.master(), None, asked);
         }
         if !is_cluster {
             for replica in self.witness.connected_replicas() {

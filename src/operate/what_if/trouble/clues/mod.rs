@@ -8,16 +8,15 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::meanings::meaning;
-use crate::operate::what_if::evidence::{Address, Fields, skim};
+use crate::operate::what_if::evidence::{Address, Fields, Role, skim};
 use crate::operate::what_if::is_loopback;
 use engine::base::tr;
 use engine::redis_output::paste::{Kind, kind};
-use engine::redis_output::subfields;
 
 /// Returns the clues of a text. The meanings of its errors come last, because they say least.
 pub(crate) fn clues(text: &str) -> Vec<String> {
     let witnesses = skim(text);
-    let replicas = witnesses.iter().filter(|witness| has_value(&witness.fields, "role", "slave"));
+    let replicas = witnesses.iter().filter(|witness| witness.fields.role() == Some(Role::Replica));
     let replicas = BTreeSet::from_iter(replicas.filter_map(|witness| witness.address.as_ref()));
     let named_masters = witnesses.iter().flat_map(sentinel::named_masters).collect();
     let mut found = Vec::new();
@@ -50,8 +49,7 @@ fn local_address(text: &str, named: &BTreeSet<Address>) -> Option<String> {
 
 /// Describes a replica whose master is not the one that the sentinels name.
 fn other_master(replica: &Fields, named: &BTreeSet<Address>) -> Option<String> {
-    let host = replica.get("master_host")?.clone();
-    let followed = Address { host, port: replica.get("master_port")?.parse().ok()? };
+    let followed = replica.master()?;
     let master = named.first()?;
     (!named.contains(&followed)).then(|| {
         tr!(
@@ -61,17 +59,4 @@ fn other_master(replica: &Fields, named: &BTreeSet<Address>) -> Option<String> {
              在 {followed} 上执行 ROLE，可以看到它的角色。"
         )
     })
-}
-
-fn has_value(fields: &Fields, name: &str, value: &str) -> bool {
-    fields.get(name).is_some_and(|shown| shown == value)
-}
-
-/// Returns the lines `slave0`, `slave1` and so on.
-fn numbered(fields: &Fields, prefix: &str) -> Vec<Fields> {
-    let is_numbered =
-        |name: &str| name.strip_prefix(prefix).is_some_and(|n| n.parse::<u32>().is_ok());
-    let lines = fields.iter().filter(|(name, _)| is_numbered(name));
-    let owned = |(name, value): (&str, &str)| (name.to_string(), value.to_string());
-    lines.map(|(_, line)| subfields(line).into_iter().map(owned).collect()).collect()
 }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{has_value, numbered};
 use crate::analysis::explain::obstacle::{LostMaster, Obstacle, Votes};
 use crate::analysis::explain::watch::votes_needed;
-use crate::operate::what_if::evidence::{Address, Fields, Witness};
-use crate::operate::what_if::trouble::sentinel::record::{has_flag, number, shows_life};
+use crate::operate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
+use crate::operate::what_if::trouble::sentinel::record::shows_life;
 use crate::support::report::{abbreviated_names, sentence};
 use engine::base::tr;
 
@@ -23,7 +22,7 @@ pub(super) enum RecordTrouble {
 /// Returns whole sentences. `replicas` are the servers that call themselves replicas.
 pub(super) fn clues(witness: &Witness, replicas: &BTreeSet<&Address>) -> Vec<String> {
     let mut clues = Vec::new();
-    if has_value(&witness.fields, "sentinel_tilt", "1") {
+    if witness.fields.flag("sentinel_tilt") == Some(true) {
         let tilt = Obstacle::Tilt(vec![tr!("the sentinel", "这个哨兵")]);
         clues.push(sentence(&LostMaster::default().describe(&tilt)));
     }
@@ -38,7 +37,7 @@ pub(super) fn clues(witness: &Witness, replicas: &BTreeSet<&Address>) -> Vec<Str
     }
     for trouble in RecordTrouble::ALL {
         let records = witness.records.iter().filter(|record| trouble.is_in(record));
-        let addresses = Vec::from_iter(records.filter_map(Address::of_record));
+        let addresses = Vec::from_iter(records.filter_map(Fields::address));
         if !addresses.is_empty() {
             clues.push(trouble.describe(&addresses));
         }
@@ -56,13 +55,15 @@ impl RecordTrouble {
     ];
 
     fn is_in(self, record: &Fields) -> bool {
-        let is_down = has_flag(record, "s_down") && !has_flag(record, "master");
+        let is_down = record.has(RecordFlag::SubjectivelyDown) && !record.has(RecordFlag::Master);
         match self {
             Self::NoValidReply => is_down && shows_life(record),
             Self::Silent => is_down && !shows_life(record),
-            Self::HalfConnected => has_flag(record, "disconnected") && !has_flag(record, "s_down"),
-            Self::ReplicationDown => !is_down && has_value(record, "master-link-status", "err"),
-            Self::PriorityZero => !is_down && has_value(record, "slave-priority", "0"),
+            Self::HalfConnected => {
+                record.has(RecordFlag::Disconnected) && !record.has(RecordFlag::SubjectivelyDown)
+            }
+            Self::ReplicationDown => !is_down && record.flag("master-link-status") == Some(false),
+            Self::PriorityZero => !is_down && record.number("slave-priority") == Some(0),
         }
     }
 
@@ -98,9 +99,9 @@ pub(super) fn named_masters(witness: &Witness) -> Vec<Address> {
 }
 
 fn groups(witness: &Witness) -> Vec<Group> {
-    let lines = numbered(&witness.fields, "master");
+    let lines = witness.fields.numbered("master").into_values();
     let records = witness.records.iter().filter(|record| record.contains_key("num-slaves"));
-    lines.iter().map(Group::of_info_line).chain(records.map(Group::of_record)).collect()
+    lines.chain(records).map(Group::of).collect()
 }
 
 /// What a sentinel knows of a master, by its INFO or its record.
@@ -115,25 +116,15 @@ struct Group {
 }
 
 impl Group {
-    fn of_info_line(line: &Fields) -> Group {
+    fn of(record: &Fields) -> Group {
+        let others = record.number("num-other-sentinels");
         Group {
-            master: line.get("address").and_then(|address| Address::parse(address)),
-            is_suspected: has_value(line, "status", "sdown"),
-            is_agreed_down: has_value(line, "status", "odown"),
-            replicas: number(line, "slaves"),
-            sentinels: number(line, "sentinels"),
-            quorum: None,
-        }
-    }
-
-    fn of_record(record: &Fields) -> Group {
-        Group {
-            master: Address::of_record(record),
-            is_suspected: has_flag(record, "s_down"),
-            is_agreed_down: has_flag(record, "o_down"),
-            replicas: number(record, "num-slaves"),
-            sentinels: number(record, "num-other-sentinels").map(|it| it.saturating_add(1)),
-            quorum: number(record, "quorum"),
+            master: record.address(),
+            is_suspected: record.has(RecordFlag::SubjectivelyDown),
+            is_agreed_down: record.has(RecordFlag::ObjectivelyDown),
+            replicas: record.number("num-slaves").or(record.number("slaves")),
+            sentinels: others.map(|it| it.saturating_add(1)).or(record.number("sentinels")),
+            quorum: record.number("quorum"),
         }
     }
 

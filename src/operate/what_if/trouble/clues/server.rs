@@ -1,8 +1,6 @@
 //! The clues in the replies of one server to INFO and CLUSTER INFO.
 
-use super::{has_value, numbered};
-use crate::operate::what_if::evidence::{Address, Fields, Witness};
-use crate::operate::what_if::trouble::sentinel::record::number;
+use crate::operate::what_if::evidence::{Fields, Role, Witness};
 use crate::operate::what_if::trouble::symptom::Symptom;
 use crate::operate::what_if::trouble::table::roughly;
 use crate::operate::what_if::trouble::way_out::cure_of_symptom;
@@ -17,10 +15,10 @@ const LONG_LAG_SECONDS: i64 = 10;
 
 pub(super) fn clues(witness: &Witness) -> Vec<String> {
     let info = &witness.fields;
-    let name = match (&witness.address, info.get("role").map(String::as_str)) {
+    let name = match (&witness.address, info.role()) {
         (Some(address), _) => address.to_string(),
-        (None, Some("master")) => tr!("the master", "主节点"),
-        (None, Some(_)) => tr!("the replica", "从节点"),
+        (None, Some(Role::Master)) => tr!("the master", "主节点"),
+        (None, Some(Role::Replica)) => tr!("the replica", "从节点"),
         (None, None) => tr!("this process", "这个进程"),
     };
     let mut clues = Vec::from_iter(refusal(&name, info));
@@ -32,7 +30,7 @@ pub(super) fn clues(witness: &Witness) -> Vec<String> {
 
 fn refusal(name: &str, info: &Fields) -> Option<String> {
     let cannot_save =
-        has_value(info, "rdb_last_bgsave_status", "err").then_some(Symptom::DiskError);
+        (info.flag("rdb_last_bgsave_status") == Some(false)).then_some(Symptom::DiskError);
     let symptom = Symptom::of(info).or(cannot_save)?;
     let fact = symptom.describe(name, info)?;
     Some(joined(&fact, &cure_of_symptom(symptom).unwrap_or_default()))
@@ -40,13 +38,13 @@ fn refusal(name: &str, info: &Fields) -> Option<String> {
 
 /// Describes the worst that a reply to CLUSTER INFO shows.
 fn cluster_trouble(name: &str, info: &Fields) -> Option<String> {
-    let failed = number(info, "cluster_slots_fail").unwrap_or(0);
-    let suspected = number(info, "cluster_slots_pfail").unwrap_or(0);
+    let failed = info.number("cluster_slots_fail").unwrap_or(0);
+    let suspected = info.number("cluster_slots_pfail").unwrap_or(0);
     // The reply may have lost its first lines.
-    let served = number(info, "cluster_slots_ok");
+    let served = info.number("cluster_slots_ok");
     let sum = served.map(|served| served.saturating_add(failed).saturating_add(suspected));
-    let assigned = number(info, "cluster_slots_assigned").or(sum)?;
-    if assigned == 0 && has_value(info, "cluster_known_nodes", "1") {
+    let assigned = info.number("cluster_slots_assigned").or(sum)?;
+    if assigned == 0 && info.number("cluster_known_nodes") == Some(1) {
         return Some(sentence(&tr!(
             "{name} knows no other node and has no slots. It has never joined a \
              cluster, or it has lost its nodes.conf",
@@ -54,7 +52,7 @@ fn cluster_trouble(name: &str, info: &Fields) -> Option<String> {
         )));
     }
     let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
-    let fact = if has_value(info, "cluster_stats_messages_received", "0") && suspected > 0 {
+    let fact = if info.number("cluster_stats_messages_received") == Some(0) && suspected > 0 {
         tr!(
             "{name} has heard from no other node since it started. Their addresses have \
              changed, or the bus port is blocked",
@@ -68,7 +66,7 @@ fn cluster_trouble(name: &str, info: &Fields) -> Option<String> {
     } else if assigned < i64::from(SLOTS) {
         let slots = slots(i64::from(SLOTS).saturating_sub(assigned));
         tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
-    } else if has_value(info, "cluster_state", "fail") {
+    } else if info.flag("cluster_state") == Some(false) {
         tr!("{name} considers the cluster down", "{name} 认为集群已下线")
     } else {
         return None;
@@ -78,16 +76,16 @@ fn cluster_trouble(name: &str, info: &Fields) -> Option<String> {
 
 /// Says why a replica is not connected to its master.
 fn link_trouble(name: &str, info: &Fields) -> Option<String> {
-    if !has_value(info, "master_link_status", "down") {
+    if info.flag("master_link_status") != Some(false) {
         return None;
     }
-    let parts = ["master_host", "master_port"].map(|field| info.get(field).cloned());
+    let parts = ["master_host", "master_port"].map(|field| info.text(field));
     let master = Vec::from_iter(parts.into_iter().flatten()).join(":");
-    if has_value(info, "master_sync_in_progress", "1") {
+    if info.flag("master_sync_in_progress") == Some(true) {
         let fact = tr!("{name} is in a full sync with {master}", "{name} 正在与 {master} 全量同步");
         return Some(joined(&fact, &if_sync_repeats()));
     }
-    let fact = match number(info, "master_link_down_since_seconds") {
+    let fact = match info.number("master_link_down_since_seconds") {
         Some(seconds @ 0..NEVER_LINKED_SECONDS) => {
             let time = Dur::secs(seconds.unsigned_abs());
             tr!(
@@ -111,7 +109,7 @@ fn link_trouble(name: &str, info: &Fields) -> Option<String> {
 
 /// Describes what a master shows of its replicas.
 fn replica_trouble(name: &str, info: &Fields) -> Vec<String> {
-    if has_value(info, "role", "master") && has_value(info, "connected_slaves", "0") {
+    if info.role() == Some(Role::Master) && info.number("connected_slaves") == Some(0) {
         let fact = tr!("no replica is connected to {name}", "没有从节点连着{name}");
         let look = tr!(
             "If it should have one, look at INFO and the log of that replica.",
@@ -120,13 +118,13 @@ fn replica_trouble(name: &str, info: &Fields) -> Vec<String> {
         return vec![joined(&fact, &look)];
     }
     let mut found = Vec::new();
-    let lines = numbered(info, "slave");
-    let has_writes = lines.iter().any(|line| number(line, "offset") > Some(0))
-        || number(info, "master_repl_offset") > Some(0);
-    for line in lines {
-        let Some(replica) = Address::of_record(&line) else { continue };
-        let lag = number(&line, "lag").unwrap_or(0);
-        if line.get("state").is_some_and(|state| state != "online") {
+    let lines = info.numbered("slave");
+    let has_writes = lines.values().any(|line| line.number("offset") > Some(0))
+        || info.number("master_repl_offset") > Some(0);
+    for line in lines.values() {
+        let Some(replica) = line.address() else { continue };
+        let lag = line.number("lag").unwrap_or(0);
+        if line.flag("state") == Some(false) {
             let fact = tr!("{replica} is in a full sync", "{replica} 正在进行全量同步");
             found.push(joined(&fact, &if_sync_repeats()));
         } else if lag >= LONG_LAG_SECONDS {
@@ -135,7 +133,7 @@ fn replica_trouble(name: &str, info: &Fields) -> Vec<String> {
                 "{replica} has acknowledged nothing for {time}. It is loading, blocked or cut off",
                 "{replica} 已有 {time} 没有确认任何数据。它可能在加载数据、被阻塞，或者被隔离了"
             )));
-        } else if has_writes && number(&line, "offset") == Some(0) {
+        } else if has_writes && line.number("offset") == Some(0) {
             let fact = tr!(
                 "{replica} is online, but has acknowledged no write yet",
                 "{replica} 已上线，但还没有确认任何写入"

@@ -9,7 +9,7 @@ use crate::operate::what_if::trouble::node::ObservedNode;
 use crate::slot::{SLOTS, SlotSet};
 use crate::support::report::counted;
 use engine::base::tr;
-use engine::redis_output::{OpenSlot, subfields};
+use engine::redis_output::OpenSlot;
 
 pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     let lacks_counts = |node: &ObservedNode| {
@@ -25,10 +25,8 @@ pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shard
 
 /// Keys are counted and moved only in database 0.
 fn add_other_databases(deployment: &mut Deployment) {
-    let is_other = |name: &String| {
-        name.strip_prefix("db").and_then(|number| number.parse::<u32>().ok()) > Some(0)
-    };
-    let holders = deployment.indices_where(|node| node.fields.keys().any(is_other));
+    let holders =
+        deployment.indices_where(|node| node.fields.numbered("db").into_keys().max() > Some(0));
     if !holders.is_empty() && !deployment.doubts.slots.is_empty() {
         deployment.doubts.hides_keys = true;
         deployment.add_fact_about(&holders, |names| {
@@ -120,6 +118,5 @@ pub(super) fn unaccounted(witness: &Witness, served: &SlotSet) -> Option<u64> {
     if served.is_empty() || !served.iter().all(is_counted) {
         return None;
     }
-    let &(_, total) = subfields(fields.get("db0")?).first()?;
-    Some(total.parse::<u64>().ok()?.saturating_sub(counted_keys(fields)))
+    Some(fields.pairs("db0")?.count("keys")?.saturating_sub(counted_keys(fields)))
 }

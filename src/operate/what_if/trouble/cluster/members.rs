@@ -134,7 +134,7 @@ fn address_known_to_replicas(
         .iter()
         .filter(|member| tables.own_line(member.id).is_some_and(|line| line.master == master));
     let mut witnesses = replicas.flat_map(|replica| &replica.witnesses);
-    witnesses.find_map(|witness| Address::of_master(&witness.fields))
+    witnesses.find_map(|witness| witness.fields.master())
 }
 
 /// Treats a new node that has taken the place of a member as that member, without its files.

@@ -49,7 +49,7 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Dep
         deployment.is_cut_short = !deployment.is_complete();
     }
     deployment.is_coverage_unknown = roster.tables.views.iter().any(lacks_coverage)
-        && deployment.nodes.iter().all(|node| node.field(FULL_COVERAGE).is_none());
+        && deployment.nodes.iter().all(|node| node.fields.flag(FULL_COVERAGE).is_none());
     deployment.doubts.slots = SlotClaims::of(evidence.witnesses.iter()).in_doubt();
     add_eligibility(&mut deployment, &roster);
     add_links(&mut deployment, &roster);

@@ -105,8 +105,8 @@ fn node(
 }
 
 fn sees_cluster_down(node: &ObservedNode, roster: &ClusterRoster<'_>, member: usize) -> bool {
-    if let Some(state) = node.field("cluster_state") {
-        return state != "ok";
+    if let Some(is_ok) = node.fields.flag("cluster_state") {
+        return !is_ok;
     }
     let mut own = roster.tables.views.iter().filter(|view| roster.writer(view) == Some(member));
     own.any(|view| is_down(view, node))
@@ -173,7 +173,7 @@ fn has_moved(roster: &ClusterRoster<'_>, member: usize) -> bool {
 
 /// Returns whether a node with this table certainly replies CLUSTERDOWN.
 fn is_down(view: &TableView<'_>, node: &ObservedNode) -> bool {
-    let needs_all = node.field(FULL_COVERAGE) == Some("yes");
+    let needs_all = node.fields.flag(FULL_COVERAGE) == Some(true);
     let masters = view.table.nodes.iter().filter(|line| !line.slots.is_empty());
     let lacks_majority =
         2 * masters.clone().filter(|line| is_flagged(line)).count() >= masters.count();

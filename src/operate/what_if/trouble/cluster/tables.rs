@@ -91,7 +91,7 @@ pub(super) struct TableView<'a> {
 
 impl<'a> TableView<'a> {
     fn new(witness: &'a Witness, table: &'a NodesText) -> TableView<'a> {
-        let told = witness.fields.get("server_time_usec").and_then(|us| us.parse::<i64>().ok());
+        let told = witness.fields.number("server_time_usec");
         let times = table.nodes.iter().map(|line| line.pong_received.max(line.ping_sent));
         TableView {
             writer: table.myself().map(|line| line.name),

@@ -14,10 +14,10 @@ use super::deployment::{Citation, Deployment};
 use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::Symptom;
 use super::takeover::is_stuck;
-use crate::operate::what_if::evidence::{Address, Evidence, Fields};
+use crate::operate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
 use engine::base::{Dur, tr};
 use engine::world::plan::Formation;
-use record::{gets_replies, has_flag, is_rejected, is_replica, number, time};
+use record::{gets_replies, is_rejected, is_replica, time};
 pub(super) use roster::MASTER;
 use roster::{SentinelReplies, SentinelRoster};
 
@@ -39,7 +39,7 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Opt
     let mut deployment = Deployment::new(nodes, Formation::Sentinel);
     deployment.most_known_sentinels = most_known_sentinels(&roster);
     add_shared_ids(&mut deployment);
-    deployment.group = roster.oldest_view().master.get("name").cloned();
+    deployment.group = roster.oldest_view().master.text("name").map(String::from);
     add_running_failover(&mut deployment, &roster);
     deployment.is_cut_short =
         roster.views.iter().all(|view| lacks_records(view, roster.server_count));
@@ -49,7 +49,7 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Opt
     add_denials(&mut deployment, &roster);
     roles::add(&mut deployment, &roster);
     add_resets(&mut deployment, &roster);
-    let tilted = deployment.indices_where(|node| node.field("sentinel_tilt") == Some("1"));
+    let tilted = deployment.indices_where(|node| node.fields.flag("sentinel_tilt") == Some(true));
     deployment.add_fact_about(&tilted, |names| {
         tr!("TILT mode keeps {names} from acting", "{names} 处于 TILT 模式，不会采取任何行动")
     });
@@ -59,7 +59,7 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Opt
 
 /// Returns the most sentinels that one of them knows, including itself.
 fn most_known_sentinels(roster: &SentinelRoster<'_>) -> Option<usize> {
-    let counts = roster.views.iter().filter_map(|view| number(view.master, "num-other-sentinels"));
+    let counts = roster.views.iter().filter_map(|view| view.master.number("num-other-sentinels"));
     let others = counts.max()?;
     Some(others.max(0) as usize + 1)
 }
@@ -68,7 +68,7 @@ fn add_running_failover(deployment: &mut Deployment, roster: &SentinelRoster<'_>
     let evidence = roster.evidence;
     let is_promoted = |&server: &usize| {
         let mut records = roster.records(server);
-        records.any(|(_, record)| has_flag(record, "promoted") && !is_replica(record, evidence))
+        records.any(|(_, record)| record.has(RecordFlag::Promoted) && !is_replica(record, evidence))
     };
     if let Some(server) = (0..roster.server_count).find(is_promoted)
         && roster.views.iter().all(|view| roster.named_by(view) != Some(server))
@@ -83,9 +83,10 @@ fn add_running_failover(deployment: &mut Deployment, roster: &SentinelRoster<'_>
 /// Returns whether a sentinel counts more replicas or sentinels than the text shows.
 fn lacks_records(view: &SentinelReplies<'_>, servers: usize) -> bool {
     // A replica with `replica-announced no` is counted, but only its master lists it.
-    let replicas = count_records(view, "slave").max(servers as i64 - 1);
-    number(view.master, "num-slaves") > Some(replicas)
-        || number(view.master, "num-other-sentinels") > Some(count_records(view, "sentinel"))
+    let replicas = count_records(view, RecordFlag::Replica).max(servers as i64 - 1);
+    view.master.number("num-slaves") > Some(replicas)
+        || view.master.number("num-other-sentinels")
+            > Some(count_records(view, RecordFlag::Sentinel))
 }
 
 /// Sentinels with the same id take each other's messages for their own, and so never meet.
@@ -158,7 +159,7 @@ fn is_cut_from_master(
     roster: &SentinelRoster<'_>,
     replica: usize,
 ) -> bool {
-    let is_linked = deployment.nodes[replica].field("master_link_status") == Some("up")
+    let is_linked = deployment.nodes[replica].fields.flag("master_link_status") == Some(true)
         && followed(deployment, roster, replica) == Some(MASTER);
     let both_run = deployment.nodes[replica].is_running() && deployment.nodes[MASTER].is_running();
     both_run && !is_linked && missed_by(deployment, replica) != missed_by(deployment, MASTER)
@@ -171,26 +172,26 @@ fn missed_by(deployment: &Deployment, server: usize) -> BTreeSet<usize> {
 
 fn followed(deployment: &Deployment, roster: &SentinelRoster<'_>, replica: usize) -> Option<usize> {
     let node = &deployment.nodes[replica];
-    if node.field("role") != Some("slave") {
+    if !node.is_replica() {
         return None;
     }
-    roster.find(Address::of_master(&node.fields))
+    roster.find(node.fields.master())
 }
 
 /// Finds out for how long the master has been down, from the sentinel that has got furthest.
 fn add_age(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let master = roster.oldest_view().master;
-    let down_after_ms = number(master, "down-after-milliseconds").unwrap_or(DEFAULT_DOWN_AFTER_MS);
+    let down_after_ms = master.number("down-after-milliseconds").unwrap_or(DEFAULT_DOWN_AFTER_MS);
     let down_after = Dur::ms(down_after_ms.clamp(1, MAX_SETTING) as u64);
-    let opinions = roster.records(MASTER).filter(|(_, record)| has_flag(record, "master"));
+    let opinions = roster.records(MASTER).filter(|(_, record)| record.has(RecordFlag::Master));
     let Some((witness, record)) =
-        opinions.max_by_key(|(_, r)| (has_flag(r, "o_down"), time(r, "s-down-time")))
+        opinions.max_by_key(|(_, r)| (r.has(RecordFlag::ObjectivelyDown), time(r, "s-down-time")))
     else {
         return;
     };
-    if has_flag(record, "s_down") || !deployment.nodes[MASTER].is_running() {
+    if record.has(RecordFlag::SubjectivelyDown) || !deployment.nodes[MASTER].is_running() {
         deployment.findings.citation =
-            record.get("flags").map(|flags| Citation { witness, line: format!("flags {flags}") });
+            record.text("flags").map(|flags| Citation { witness, line: format!("flags {flags}") });
     }
     let down = time(record, "s-down-time");
     // After ten times down-after-milliseconds, replicas may count as too old.
@@ -212,14 +213,15 @@ fn time_to_mark_down(
 ) -> Option<Dur> {
     let is_failing =
         !deployment.nodes[MASTER].is_running() || !gets_replies(record) || is_rejected(record);
-    let is_noticed = roster.records(MASTER).all(|(_, record)| has_flag(record, "s_down"));
+    let is_noticed =
+        roster.records(MASTER).all(|(_, record)| record.has(RecordFlag::SubjectivelyDown));
     let is_final =
         is_noticed && !deployment.nodes[MASTER].is_running() && is_stuck(deployment, MASTER);
     let for_silence = (is_failing && !is_final)
         .then(|| down_after.saturating_sub(time(record, "last-ok-ping-reply")));
     // The sentinels will mark a master down that runs as a replica, and may then replace it.
     let for_wrong_role = is_replica(record, roster.evidence).then(|| {
-        let has_noticed = record.get("role-reported").is_some_and(|role| role == "slave");
+        let has_noticed = record.role() == Some(Role::Replica);
         let noticed = if has_noticed { time(record, "role-reported-time") } else { Dur::ZERO };
         (down_after + WRONG_ROLE_GRACE).saturating_sub(noticed)
     });
@@ -269,8 +271,8 @@ fn add_denials(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
 
 /// A sentinel that gets its PONG, but has no connection for Pub/Sub, was refused the channel.
 fn denies_hello(record: &Fields) -> bool {
-    let is_answered = number(record, "last-ping-sent") == Some(0) && !is_rejected(record);
-    has_flag(record, "disconnected") && !has_flag(record, "s_down") && is_answered
+    let is_answered = record.number("last-ping-sent") == Some(0) && !is_rejected(record);
+    record.has(RecordFlag::Disconnected) && !record.has(RecordFlag::SubjectivelyDown) && is_answered
 }
 
 /// Resets the sentinels that do not know all running processes.
@@ -310,12 +312,12 @@ fn add_resets(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
 /// Returns whether the text has all records of the list in which a process would be.
 fn has_whole_list(view: &SentinelReplies<'_>, roster: &SentinelRoster<'_>, process: usize) -> bool {
     if process < roster.server_count {
-        number(view.master, "num-slaves") == Some(count_records(view, "slave"))
+        view.master.number("num-slaves") == Some(count_records(view, RecordFlag::Replica))
     } else {
-        number(view.master, "num-other-sentinels") == Some(count_records(view, "sentinel"))
+        view.master.number("num-other-sentinels") == Some(count_records(view, RecordFlag::Sentinel))
     }
 }
 
-fn count_records(view: &SentinelReplies<'_>, flag: &str) -> i64 {
-    view.witness.records.iter().filter(|record| has_flag(record, flag)).count() as i64
+fn count_records(view: &SentinelReplies<'_>, flag: RecordFlag) -> i64 {
+    view.witness.records.iter().filter(|record| record.has(flag)).count() as i64
 }

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use super::record::{
-    gets_replies, has_flag, info_in, is_rejected, is_too_old, number, shows_life, time,
-};
+use super::record::{gets_replies, info_in, is_rejected, is_too_old, shows_life, time};
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{MAX_SETTING, PASSWORD};
-use crate::operate::what_if::evidence::{Address, Fields, Witness};
+use crate::operate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
 use crate::operate::what_if::trouble::Assumptions;
 use crate::operate::what_if::trouble::node::{ObservedNode, PORT, Presence, ServedKeys, ip};
 use crate::slot::{SLOTS, SlotSet};
@@ -35,7 +33,7 @@ pub(super) fn node(
             process - roster.server_count,
             own.unwrap_or(roster.oldest_view()).master,
         );
-        node.named_master = own.and_then(|view| Address::of_record(view.master));
+        node.named_master = own.and_then(|view| view.master.address());
         node.faults.is_rejecting = own.is_some_and(SentinelReplies::is_rejected_by_all);
         node.may_be_server = own.is_none() && roster.records(process).next().is_none();
     } else {
@@ -52,11 +50,12 @@ fn apply_records(node: &mut ObservedNode, process: usize, roster: &SentinelRoste
         node.presence = Presence::Silent;
     }
     let newest =
-        records().filter(|record| gets_replies(record)).min_by_key(|r| number(r, "info-refresh"));
+        records().filter(|record| gets_replies(record)).min_by_key(|r| r.number("info-refresh"));
     node.fields = newest.map(info_in).unwrap_or_default();
     node.peer_view.is_connected = records().any(gets_replies);
-    let is_set = |flag: &&str| records().any(|record| has_flag(record, flag));
-    node.peer_view.flag = ["o_down", "s_down"].into_iter().find(is_set);
+    let flags = [(RecordFlag::ObjectivelyDown, "o_down"), (RecordFlag::SubjectivelyDown, "s_down")];
+    let gravest = flags.into_iter().find(|&(flag, _)| records().any(|record| record.has(flag)));
+    node.peer_view.flag = gravest.map(|(_, word)| word);
     let silence = records().map(|record| time(record, "last-ok-ping-reply")).min();
     node.peer_view.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
 }
@@ -69,17 +68,14 @@ fn add_role(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>
         let is_listed = listed.any(|at| Some(at) == roster.addresses[process]);
         node.fields.insert("role".into(), if is_listed { "slave" } else { "master" }.into());
     }
-    let is_named =
-        |view: &SentinelReplies<'_>| Address::of_record(view.master) == roster.addresses[process];
+    let is_named = |view: &SentinelReplies<'_>| view.master.address() == roster.addresses[process];
     if roster.views.iter().any(is_named) {
         node.claims = SlotSet::from_range(0..=SLOTS - 1);
     }
-    node.peer_view.is_marked_down = records().any(|record| has_flag(record, "o_down"));
+    node.peer_view.is_marked_down = records().any(|record| record.has(RecordFlag::ObjectivelyDown));
     node.peer_view.unheard = records().map(|record| time(record, "last-ping-reply")).min();
-    node.peer_view.was_following = records().any(|record| {
-        Address::in_fields(record, "master-host", "master-port")
-            .is_some_and(|at| Some(at) == roster.addresses[MASTER])
-    });
+    node.peer_view.was_following =
+        records().any(|record| record.master() == roster.addresses[MASTER]);
     if process == MASTER {
         node.served = ServedKeys::Tagged("key".into());
     } else {
@@ -90,7 +86,7 @@ fn add_role(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>
 fn add_faults(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
     let records = || roster.records(process).map(|(_, record)| record);
     // A paused server blocks each sentinel at its next hello message, and with it its PINGs.
-    let waits = |record: &Fields| !gets_replies(record) && !has_flag(record, "disconnected");
+    let waits = |record: &Fields| !gets_replies(record) && !record.has(RecordFlag::Disconnected);
     node.faults.may_be_paused = node.field("paused_actions").is_none()
         && node.number("blocked_clients") > Some(0)
         && records().next().is_some()
@@ -108,14 +104,14 @@ fn add_faults(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'
 /// Returns whether a sentinel would not promote the replica at an address, because of its age.
 fn finds_too_old(view: &SentinelReplies<'_>, replica: Option<&Address>) -> bool {
     let mut records = view.witness.records.iter();
-    let record = records.find(|record| Address::of_record(record).as_ref() == replica);
+    let record = records.find(|record| record.address().as_ref() == replica);
     record.is_some_and(|record| is_too_old(record, view.master))
 }
 
 fn configure_server(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
-    let listed = roster.records(process).find_map(|(_, record)| number(record, "slave-priority"));
+    let listed = roster.records(process).find_map(|(_, record)| record.number("slave-priority"));
     let priority = node.number("slave_priority").or(listed);
-    let is_announced = node.field("replica_announced") != Some("0");
+    let is_announced = node.fields.flag("replica_announced") != Some(false);
     let conf = node.conf();
     conf.replica_announced = is_announced;
     conf.requirepass = PASSWORD.into();
@@ -127,15 +123,15 @@ fn configure_server(node: &mut ObservedNode, process: usize, roster: &SentinelRo
 }
 
 fn make_sentinel(node: &mut ObservedNode, position: usize, master: &Fields) {
-    let name = master.get("name").cloned().unwrap_or_default();
-    let quorum = number(master, "quorum").unwrap_or(1).max(1);
+    let name = master.text("name").unwrap_or_default().to_string();
+    let quorum = master.number("quorum").unwrap_or(1).max(1);
     let mut monitor = MonitorConf::new(name, ip(0, MASTER).to_string(), PORT, quorum);
     for (field, setting) in [
         ("down-after-milliseconds", &mut monitor.down_after_ms),
         ("failover-timeout", &mut monitor.failover_timeout_ms),
         ("parallel-syncs", &mut monitor.parallel_syncs),
     ] {
-        *setting = number(master, field).unwrap_or(*setting).clamp(1, MAX_SETTING);
+        *setting = master.number(field).unwrap_or(*setting).clamp(1, MAX_SETTING);
     }
     monitor.auth_pass = Some(PASSWORD.into());
     let mut conf = Config::default();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::record::is_replica;
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{PASSWORD, SETTLED, followed};
+use crate::operate::what_if::evidence::Role;
 use crate::operate::what_if::trouble::deployment::Deployment;
 use crate::operate::what_if::trouble::node::PORT;
 use engine::base::tr;
@@ -17,9 +18,11 @@ pub(super) fn add(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     for server in servers.into_iter().rev() {
         let is_unnamed = |server: usize| server != MASTER && server != named;
         let upstream = followed(deployment, roster, server);
-        match deployment.nodes[server].field("role") {
-            Some("master") if is_unnamed(server) => add_second_master(deployment, roster, server),
-            Some("slave") if server == named || upstream.is_some_and(is_unnamed) => {
+        match deployment.nodes[server].fields.role() {
+            Some(Role::Master) if is_unnamed(server) => {
+                add_second_master(deployment, roster, server)
+            }
+            Some(Role::Replica) if server == named || upstream.is_some_and(is_unnamed) => {
                 add_stray_replica(deployment, server, upstream);
             }
             _ => {}

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::record::{gets_replies, has_flag, is_rejected, is_replica, number};
-use crate::operate::what_if::evidence::{Address, Evidence, Fields, Witness};
+use super::record::{gets_replies, is_rejected, is_replica};
+use crate::operate::what_if::evidence::{Address, Evidence, Fields, RecordFlag, Witness};
 use engine::params::SENTINEL_PORT;
 
 /// The position of the server that was the master when all was well.
@@ -17,15 +17,15 @@ pub(super) struct SentinelReplies<'a> {
 
 impl SentinelReplies<'_> {
     pub fn epoch(&self) -> Option<i64> {
-        number(self.master, "config-epoch")
+        self.master.number("config-epoch")
     }
 
     pub fn sentinels(&self) -> impl Iterator<Item = &Fields> {
-        self.witness.records.iter().filter(|record| has_flag(record, "sentinel"))
+        self.witness.records.iter().filter(|record| record.has(RecordFlag::Sentinel))
     }
 
     pub fn servers(&self) -> impl Iterator<Item = &Fields> {
-        self.witness.records.iter().filter(|record| !has_flag(record, "sentinel"))
+        self.witness.records.iter().filter(|record| !record.has(RecordFlag::Sentinel))
     }
 
     /// Returns whether all servers that reply to the sentinel do so with an error.
@@ -49,7 +49,7 @@ pub(super) struct SentinelRoster<'a> {
 impl<'a> SentinelRoster<'a> {
     pub fn of(evidence: &'a Evidence) -> Option<SentinelRoster<'a>> {
         let view = |witness: &'a Witness| {
-            let master = witness.records.iter().find(|record| has_flag(record, "master"))?;
+            let master = witness.records.iter().find(|record| record.has(RecordFlag::Master))?;
             witness.silence.is_none().then_some(SentinelReplies { witness, master })
         };
         let mut views: Vec<SentinelReplies<'_>> =
@@ -63,7 +63,7 @@ impl<'a> SentinelRoster<'a> {
         }
         let server_count = addresses.len();
         for record in views.iter().flat_map(SentinelReplies::sentinels) {
-            add_address(&mut addresses, Address::of_record(record));
+            add_address(&mut addresses, record.address());
         }
         let mut owners = Vec::new();
         for view in &views {
@@ -100,7 +100,7 @@ impl<'a> SentinelRoster<'a> {
 
     /// Returns the server that a sentinel names as the master.
     pub fn named_by(&self, view: &SentinelReplies<'_>) -> Option<usize> {
-        self.find(Address::of_record(view.master))
+        self.find(view.master.address())
     }
 
     /// Returns what each sentinel knows about a process.
@@ -108,7 +108,7 @@ impl<'a> SentinelRoster<'a> {
         let at = self.addresses[process].as_ref();
         self.replies().filter_map(move |(owner, view)| {
             let mut records = view.witness.records.iter();
-            Some((owner, records.find(|record| Address::of_record(record).as_ref() == at)?))
+            Some((owner, records.find(|record| record.address().as_ref() == at)?))
         })
     }
 }
@@ -118,17 +118,17 @@ fn listed_servers(
     views: &[SentinelReplies<'_>],
     evidence: &Evidence,
 ) -> Option<Vec<Option<Address>>> {
-    let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
+    let mut addresses = vec![Some(views.first()?.master.address()?)];
     for record in views.iter().flat_map(SentinelReplies::servers) {
-        add_address(&mut addresses, Address::of_record(record));
+        add_address(&mut addresses, record.address());
     }
     for witness in evidence.witnesses.iter().filter(|w| w.fields.contains_key("role")) {
         add_address(&mut addresses, witness.address.clone());
         for replica in witness.connected_replicas() {
             add_address(&mut addresses, Some(replica));
         }
-        if witness.fields.get("master_link_status").is_some_and(|status| status == "up") {
-            add_address(&mut addresses, Address::of_master(&witness.fields));
+        if witness.fields.flag("master_link_status") == Some(true) {
+            add_address(&mut addresses, witness.fields.master());
         }
     }
     Some(addresses)
@@ -141,11 +141,11 @@ fn silent_processes(
     evidence: &Evidence,
 ) -> (Vec<Address>, Vec<Address>) {
     let peers = || views.iter().flat_map(SentinelReplies::sentinels);
-    let sentinels = peers().filter_map(Address::of_record);
+    let sentinels = peers().filter_map(Fields::address);
     let asked = views.iter().filter_map(|view| view.witness.address.clone());
     let ports: BTreeSet<u16> = sentinels.chain(asked).map(|at| at.port).collect();
     let silent = evidence.witnesses.iter().filter(|witness| witness.silence.is_some());
-    let quorum = number(views[0].master, "quorum").unwrap_or(0);
+    let quorum = views[0].master.number("quorum").unwrap_or(0);
     let lacks_sentinels = peers().next().is_none() && quorum > views.len() as i64;
     silent
         .filter_map(|witness| witness.address.clone())
@@ -167,9 +167,9 @@ fn owner(view: &SentinelReplies<'_>, sentinels: &[Option<Address>]) -> Option<us
     {
         return Some(known);
     }
-    let listed: BTreeSet<_> = view.witness.records.iter().map(Address::of_record).collect();
+    let listed: BTreeSet<_> = view.witness.records.iter().map(Fields::address).collect();
     let unlisted =
         Vec::from_iter((0..sentinels.len()).filter(|&i| !listed.contains(&sentinels[i])));
-    let lists_peers = view.witness.records.iter().any(|record| has_flag(record, "sentinel"));
+    let lists_peers = view.witness.records.iter().any(|record| record.has(RecordFlag::Sentinel));
     (lists_peers && unlisted.len() == 1).then(|| unlisted[0])
 }

@@ -1,6 +1,5 @@
 //! Finds the signs of processes that no sentinel lists.
 
-use super::record::number;
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::sharing_an_id;
 use crate::operate::what_if::evidence::HELLO;
@@ -31,7 +30,7 @@ pub(super) fn add(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let connected = known - deployment.nodes.iter().filter(is_stopped).count();
     let subscribers =
         deployment.nodes.iter().filter_map(|node| node.number(HELLO)).max().unwrap_or(0);
-    let quorum = number(roster.oldest_view().master, "quorum").unwrap_or(0);
+    let quorum = roster.oldest_view().master.number("quorum").unwrap_or(0);
     if subscribers > connected as i64 {
         deployment.findings.signs_of_others.push(tr!(
             "{subscribers} sentinels are connected to the servers, but only {connected} can be \

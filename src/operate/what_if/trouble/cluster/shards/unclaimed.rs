@@ -29,8 +29,7 @@ pub(super) fn assign_by_evidence(
 fn assign_by_keys(layout: &mut [ShardPlace], roster: &ClusterRoster<'_>, free: &mut SlotSet) {
     for (i, member) in roster.members.iter().enumerate() {
         let has_keys = |slot: &u16| {
-            let counts = member.witnesses.iter();
-            counts.filter_map(|w| w.fields.get(&count_field(*slot))).any(|count| count != "0")
+            member.witnesses.iter().any(|w| w.fields.count(&count_field(*slot)) > Some(0))
         };
         let held: SlotSet = free.iter().filter(has_keys).collect();
         let master = layout[i].master.unwrap_or(i);
