@@ -182,13 +182,10 @@ fn the_whole_list_decides_on_its_format() {
          remove it with `tr -d '\\r'`",
     );
 
-    let mostly_quoted =
-        count(&[], String::from_iter(keys().map(|key| format!("\"{key}\"\n"))) + "bar\n");
-    assert_eq!(mostly_quoted.report["bytes"], 160_003);
-    mostly_quoted.assert_note(
-        "treated as one key per line: lines 1 to 20000 look like terminal output of redis-cli, \
-         but line 20001 does not",
-    );
+    let mostly_quoted = String::from_iter(keys().map(|key| format!("\"{key}\"\n"))) + "bar\n";
+    let out = with_input(&["--keys", "-"], mostly_quoted.as_bytes());
+    assert_eq!(out.status.code(), Some(2));
+    assert!(errors(&out).contains("line 20001 is not a quoted key"), "{}", errors(&out));
 }
 
 #[test]

@@ -114,6 +114,12 @@ fn a_long_session_has_only_its_keys() {
 }
 
 #[test]
+fn a_long_list_may_follow_its_command() {
+    let keys = Vec::from_iter((0..9000).map(|n| format!("user:{n}")));
+    assert_keys(format!("$ redis-cli --scan\n{}", keys.join("\n")).as_bytes(), &keys);
+}
+
+#[test]
 fn the_replies_to_ping_and_dbsize_are_refused() {
     for reply in ["PONG\n", "506\n", "(integer) 506\n", "$ redis-cli dbsize\n506\n"] {
         let out = with_input(&["--keys", "-"], reply.as_bytes());

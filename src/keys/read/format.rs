@@ -1,5 +1,4 @@
-//! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is
-//! ambiguous, the whole list is counted under both interpretations.
+//! Detects the format of a key list from its first 64 KiB, and counts the keys.
 
 use super::csv::{count_csv, is_table, is_table_of_slots};
 use super::delimited::count_delimited;
@@ -24,7 +23,7 @@ pub enum ExpectedList {
 enum ListFormat {
     Bigkeys,
     Resp,
-    Array,
+    Array { has_cursors: bool },
     Terminal,
     Table,
     Lines,
@@ -40,9 +39,9 @@ impl ListFormat {
             return ListFormat::Resp;
         }
         let has_header = is_table(list);
-        let has_pages = scan::has_pages_in_rows(sample, list.extent);
-        if has_pages || (!has_header && array::is_array(sample, list.extent)) {
-            return ListFormat::Array;
+        let has_cursors = scan::has_pages_in_rows(sample, list.extent);
+        if has_cursors || (!has_header && array::is_array(sample, list.extent)) {
+            return ListFormat::Array { has_cursors };
         }
         match (terminal::detect_terminal_output(sample, list.extent), expected) {
             (Some(TerminalStyle::Numbered), _) => ListFormat::Terminal,
@@ -60,7 +59,7 @@ impl ListFormat {
                 "read as RESP replies; --raw treats each line as a key",
                 "按 RESP 响应读取；--raw 会把每一行当作一个键"
             ),
-            ListFormat::Array => tr!(
+            ListFormat::Array { .. } => tr!(
                 "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
                 "按 redis-cli 输出的键数组读取；--raw 会把每一行当作一个键"
             ),
@@ -72,7 +71,12 @@ impl ListFormat {
                     "第 {line} 行算作一个键；如果它是键的数组，请删去其他行"
                 )
             }
-            ListFormat::Bigkeys | ListFormat::Terminal | ListFormat::Table => return None,
+            ListFormat::Terminal => tr!(
+                "read as terminal output of redis-cli, without quotes and numbers; --raw treats \
+                 each line as a key",
+                "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
+            ),
+            ListFormat::Bigkeys | ListFormat::Table => return None,
         })
     }
 }
@@ -127,9 +131,8 @@ pub fn count(
     let mut counted = match format {
         ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader(), reading)?,
         ListFormat::Resp => resp::count(list.into_reader(), reading)?,
-        ListFormat::Array => {
-            let rows_have_cursors = scan::has_pages_in_rows(&list.start, list.extent);
-            array::count_array(list.into_reader(), rows_have_cursors, reading)?
+        ListFormat::Array { has_cursors } => {
+            array::count_array(list.into_reader(), has_cursors, reading)?
         }
         ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), reading)?,
         ListFormat::Table => count_csv(list.into_text(), reading)?,

@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read};
 
+use super::scan::ListStart;
 use super::{BUFFER_BYTES, InputError, KeyCounts, Reading, check_length};
 use engine::base::tr;
 
@@ -14,23 +15,29 @@ pub fn count(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputE
     let mut reader = RespReader { input: BufReader::with_capacity(BUFFER_BYTES, input), offset: 0 };
     let mut counted = reading.empty_counts();
     let mut open: Vec<OpenList> = Vec::new();
+    let mut start = ListStart::default();
     let mut key = Vec::new();
+    let mut is_first = false;
     while let Some(header) = reader.read_header()? {
-        if let Some(list) = open.last_mut() {
-            list.begin_element(header, &mut counted);
+        let has_keys = open.last().is_none_or(|list| list.has_keys);
+        // Attributes do not count as elements of a list.
+        if let Some(list) = open.last_mut()
+            && !matches!(header, RespHeader::List(ListKind::Attributes, _))
+        {
+            list.remaining -= 1;
+        }
+        if matches!(header, RespHeader::List(..)) {
+            start.drop_cursor();
         }
         match header {
             RespHeader::Verbatim(len @ 0..) => reader.read_bulk(len, &mut key)?,
             RespHeader::Bulk(len @ 0..) => {
                 reader.read_bulk(len, &mut key)?;
-                match open.last_mut() {
-                    Some(list) => list.add_string(&mut key, &mut counted),
-                    None => counted.add_key(&key),
+                if has_keys {
+                    start.add(&key, is_first, &mut counted);
                 }
             }
-            RespHeader::Number
-                if open.last().is_some_and(|it| it.content != ListContent::NoKeys) =>
-            {
+            RespHeader::Number if has_keys && !open.is_empty() => {
                 let what = tr!(
                     "the reply has a number, so it is not a list of keys",
                     "响应中有数字，所以它不是键的列表"
@@ -42,12 +49,17 @@ pub fn count(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputE
                     let what = tr!("the reply is nested too deeply", "响应嵌套得太深");
                     return Err(InputError::Syntax { at: reader.offset, what });
                 }
-                open.push(OpenList::new(kind, len as u64, open.last()));
+                let has_pairs = matches!(kind, ListKind::Map | ListKind::Attributes);
+                open.push(OpenList {
+                    remaining: if has_pairs { len as u64 * 2 } else { len as u64 },
+                    has_keys: has_keys && matches!(kind, ListKind::Array | ListKind::Set),
+                });
             }
             _ => {}
         }
-        while let Some(mut list) = open.pop_if(|list| list.remaining == 0) {
-            list.release_held_key(&mut counted);
+        is_first = matches!(header, RespHeader::List(ListKind::Array, 2));
+        while open.pop_if(|list| list.remaining == 0).is_some() {
+            start.release(&mut counted);
         }
     }
     let Some(&OpenList { remaining: left, .. }) = open.last() else { return Ok(counted) };
@@ -126,63 +138,7 @@ fn length_in(header: &[u8]) -> Result<i64, String> {
 struct OpenList {
     /// Number of elements left to read.
     remaining: u64,
-    content: ListContent,
-}
-
-/// What the strings of a list are, as far as that is known yet.
-#[derive(PartialEq, Eq)]
-enum ListContent {
-    Keys,
-    NoKeys,
-    /// It has two elements, like a reply to SCAN, and no string has been read.
-    MaybeScan,
-    /// Its first string, which is the cursor of SCAN if a list follows, and otherwise a key.
-    KeyOrCursor(Vec<u8>),
-}
-
-impl OpenList {
-    fn new(kind: ListKind, len: u64, parent: Option<&OpenList>) -> OpenList {
-        let has_pairs = matches!(kind, ListKind::Map | ListKind::Attributes);
-        let is_skipped = parent.is_some_and(|parent| parent.content == ListContent::NoKeys);
-        let content = if is_skipped || has_pairs || kind == ListKind::Push {
-            ListContent::NoKeys
-        } else if kind == ListKind::Array && len == 2 {
-            ListContent::MaybeScan
-        } else {
-            ListContent::Keys
-        };
-        OpenList { remaining: if has_pairs { len * 2 } else { len }, content }
-    }
-
-    fn begin_element(&mut self, header: RespHeader, counted: &mut KeyCounts) {
-        match (&self.content, header) {
-            // The string was a cursor.
-            (ListContent::KeyOrCursor(_), RespHeader::List(..)) => self.content = ListContent::Keys,
-            _ => self.release_held_key(counted),
-        }
-        // Attributes do not count as elements of the array.
-        if !matches!(header, RespHeader::List(ListKind::Attributes, _)) {
-            self.remaining -= 1;
-        }
-    }
-
-    fn add_string(&mut self, string: &mut Vec<u8>, counted: &mut KeyCounts) {
-        match self.content {
-            ListContent::NoKeys => {}
-            ListContent::MaybeScan => {
-                self.content = ListContent::KeyOrCursor(std::mem::take(string))
-            }
-            ListContent::Keys | ListContent::KeyOrCursor(_) => counted.add_key(string),
-        }
-    }
-
-    /// Counts the string that has turned out to be no cursor, if there is one.
-    fn release_held_key(&mut self, counted: &mut KeyCounts) {
-        if let ListContent::KeyOrCursor(key) = &self.content {
-            counted.add_key(key);
-            self.content = ListContent::Keys;
-        }
-    }
+    has_keys: bool,
 }
 
 struct RespReader<R> {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::scan::{lines, number};
-use super::source::{KeyList, is_fence};
+use super::source::{KeyList, SampleExtent, is_fence};
 use super::{InputError, wrong_file};
 use engine::base::tr;
 use engine::redis_output::paste::{Question, is_shell_noise, parse_question, without_colours};
@@ -53,8 +53,8 @@ pub fn keep_only_keys(list: &mut KeyList<'_>) -> Result<bool, InputError> {
         knows_commands |= !question.command.is_empty() && !question.is_filtered
             || lines[*at].split(|&byte| byte == b' ').any(|word| word == b"--scan");
     }
-    // `strip_paste_noise` leaves a list with binary keys alone.
-    if !prompts.is_empty() && str::from_utf8(&list.start).is_err() {
+    // `strip_paste_noise` leaves long lists and binary keys alone.
+    if is_session && (list.extent == SampleExtent::Start || str::from_utf8(&list.start).is_err()) {
         removed.extend((0..lines.len()).filter(|at| !is_output(at)));
         removed.sort_unstable();
     }
@@ -67,8 +67,8 @@ pub fn keep_only_keys(list: &mut KeyList<'_>) -> Result<bool, InputError> {
         return Err(wrong_file::refusal(what));
     }
     list.notes.push(tr!(
-        "ignored cursors and other replies, starting with line {}; --raw keeps all",
-        "已忽略游标和其他响应，最早的是第 {} 行；--raw 会全部保留",
+        "ignored lines that are not keys, starting with line {}; --raw keeps all",
+        "已忽略不是键的行，最早的是第 {} 行；--raw 会全部保留",
         first + 1
     ));
     let kept = whole_lines(&list.start).enumerate().filter(|(at, _)| is_kept(at));
@@ -105,8 +105,7 @@ fn replies_without_prompts(lines: &[&[u8]]) -> usize {
         [b"PONG", size, cursor, ..] if is_number(size) && is_number(cursor) => 2,
         [b"PONG", size, keys @ ..] if number(size) == Some(keys.len() as u64) => 2,
         [b"PONG" | b"\"PONG\"", size] | [b"\"PONG\"", size, ..] if is_number(size) => 2,
-        [b"PONG", size, ..] if size.starts_with(b"(integer) ") => 2,
-        [first, ..] => usize::from(*first == b"PONG" || first.starts_with(b"(integer) ")),
-        [] => 0,
+        [b"PONG", ..] => 1,
+        _ => 0,
     }
 }

@@ -118,11 +118,10 @@ impl<'a> KeyList<'a> {
         first.starts_with("> ") || is_shell_noise(first) || text.lines().any(is_fence)
     }
 
-    /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
-    /// the list is too long to fit in `start`, only lines above the first key are removed.
+    /// Removes prompts, commands, code fences and quote marks that were pasted with the list. Only
+    /// works if the whole list is in the sample, and is UTF-8.
     pub fn strip_paste_noise(&mut self) {
         if self.extent == SampleExtent::Start {
-            self.strip_noise_above_keys();
             return;
         }
         let Ok(text) = std::str::from_utf8(&self.start) else { return };
@@ -136,22 +135,6 @@ impl<'a> KeyList<'a> {
         let keys: String = pasted.lines().map(|(_, line)| format!("{line}\n")).collect();
         self.notes.push(tr!("{note}; --raw keeps all", "{note}；--raw 会全部保留"));
         self.start = keys.into_bytes();
-    }
-
-    fn strip_noise_above_keys(&mut self) {
-        // The sample may end in the middle of a multi-byte character.
-        let text = self.start.utf8_chunks().next().map_or("", |chunk| chunk.valid());
-        let around =
-            text.lines().take_while(|l| l.trim().is_empty() || is_shell_noise(l) || is_fence(l));
-        let lines = around.collect::<Vec<_>>();
-        let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
-        self.notes.push(tr!(
-            "ignored `{}` above the keys; --raw keeps it",
-            "已忽略键上方的 `{}`；--raw 会保留它",
-            first.trim()
-        ));
-        let len = memchr::memchr_iter(b'\n', &self.start).nth(lines.len() - 1).unwrap_or(0) + 1;
-        self.start.drain(..len);
     }
 
     pub fn into_reader(self) -> impl Read + Send + 'a {

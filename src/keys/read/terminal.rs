@@ -3,16 +3,16 @@
 use std::borrow::Cow;
 use std::io::{BufRead, BufReader, Read};
 
-use super::delimited::{Delimiter, count_delimited};
 use super::scan::ListStart;
 use super::source::SampleExtent;
+use super::wrong_file::refusal;
 use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use engine::base::tr;
 use engine::redis_output::paste::is_shell_noise;
 use engine::redis_output::{Form, ListKind, Token, Tokens};
 use engine::resp::Value;
 
-/// Maximum length of a line in bytes. Longer lines are not treated as terminal output.
+/// Maximum length of a line in bytes.
 pub(super) const MAX_LINE_BYTES: u64 = 16 << 20;
 
 /// A line of terminal output.
@@ -51,72 +51,35 @@ pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<Ter
     style
 }
 
-/// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
-/// whole input as a plain list with one key per line instead. Until then, each line is counted both
-/// ways. Keys that have been passed on cannot be taken back, so then only the rest is a plain list.
+/// Counts the keys in terminal output.
 pub fn count_terminal_output(
-    input: impl Read + Send,
+    input: impl Read,
     reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut parsed = reading.empty_counts();
+    let mut counted = reading.empty_counts();
     let mut start = ListStart::default();
-    let mut as_is = KeyCounts::default();
     let mut line = Vec::new();
     for number in 1_u64.. {
         line.clear();
         if input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? == 0 {
             break;
         }
-        let text = line.strip_suffix(b"\n").unwrap_or(&line);
-        let is_too_long = line.len() as u64 == MAX_LINE_BYTES;
-        let Some(item) = parse_line(text).filter(|_| !is_too_long) else {
-            start.release(&mut parsed);
-            let rest = line.as_slice().chain(input);
-            let mut counted = if reading.wants_keys() { with_note(parsed) } else { as_is };
-            counted.merge(count_delimited(rest, Delimiter::Line, reading)?);
-            counted.notes.push(plain_list_note(number, reading));
-            return Ok(counted);
+        let Some(item) = parse_line(&line) else {
+            return Err(refusal(tr!(
+                "line {number} is not a quoted key like the lines above it",
+                "第 {number} 行不像前面各行那样是带引号的键"
+            )));
         };
         if item.number == 2 && item.is_nested {
             start.drop_cursor();
         }
         if let Some(key) = &item.key {
-            start.add(key, item.number == 1 && !item.is_nested, &mut parsed);
-        }
-        if text.is_empty() {
-            as_is.empty_lines += 1;
-        } else {
-            as_is.add_key(text);
+            start.add(key, item.number == 1 && !item.is_nested, &mut counted);
         }
     }
-    start.release(&mut parsed);
-    Ok(with_note(parsed))
-}
-
-/// `number` is that of the first line that is not terminal output.
-fn plain_list_note(number: u64, reading: Reading<'_>) -> String {
-    if reading.wants_keys() {
-        return tr!(
-            "from line {number} on, each line is a key as it stands",
-            "从第 {number} 行起，每一行原样算作一个键"
-        );
-    }
-    tr!(
-        "treated as one key per line: lines 1 to {} look like terminal output of redis-cli, but \
-         line {number} does not",
-        "按每行一个键处理：第 1 到 {} 行像是 redis-cli 的终端输出，但第 {number} 行不像",
-        number - 1
-    )
-}
-
-fn with_note(mut counted: KeyCounts) -> KeyCounts {
-    counted.notes.push(tr!(
-        "read as terminal output of redis-cli, without quotes and numbers; --raw treats each \
-         line as a key",
-        "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
-    ));
-    counted
+    start.release(&mut counted);
+    Ok(counted)
 }
 
 /// Returns `None` if the line is neither terminal output nor text that is pasted with it.
