@@ -146,6 +146,18 @@ fn the_environment_overrides_dot_env_and_options_override_both() {
 }
 
 #[test]
+fn a_needed_file_that_is_not_text_is_an_error() {
+    let with_key = |key: &str| CARTS.replace("  main:\n", &format!("  main:\n    {key}\n"));
+    let mounted = with_key("command: redis-server /r.conf\n    volumes: [./mine:/r.conf]");
+    for (compose, name) in
+        [(CARTS, ".env"), (&with_key("env_file: mine"), "mine"), (&mounted, "mine")]
+    {
+        let output = run_with(&[("c", compose), (name, "A\0=\0B\0")], "new --from c");
+        assert_rejected(&output, &[name, "UTF-16"]);
+    }
+}
+
+#[test]
 fn dot_env_may_have_any_line_ends() {
     for end in ["\r", "\r\n"] {
         let variables = ["# mine", "A=1", "DOWN_AFTER_MS=3000", "B=2"].join(end);

@@ -9,6 +9,7 @@ use super::server::{Creation, ServerConfig};
 use super::service::{ComposeService, MountSource};
 use super::variables::Variables;
 use super::{Project, dockerfile};
+use engine::base::Error;
 
 /// The working directory of the official images.
 const DATA_DIR: &str = "/data";
@@ -31,6 +32,8 @@ pub(super) struct Container<'a> {
     pub creations: Vec<Creation>,
     /// The configuration files, scripts and Dockerfiles that were needed and not found.
     pub missing: Vec<String>,
+    /// The error of the first of them that exists, but is not text.
+    pub undecodable: Option<Error>,
     /// Whether a script started a server or changed a file in a way that could not be followed.
     pub is_uncertain: bool,
     /// The results of `$(...)` in its scripts. A host name among them represents its address.
@@ -52,6 +55,7 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a ComposeService) -> Co
         ports: BTreeSet::new(),
         creations: Vec::new(),
         missing: service.missing.clone(),
+        undecodable: None,
         is_uncertain: false,
         computed: BTreeSet::new(),
     };
@@ -136,7 +140,7 @@ impl Container<'_> {
 
     pub fn text_of(&self, source: &MountSource) -> Option<String> {
         match source {
-            MountSource::Path(host) => self.project.read(host),
+            MountSource::Path(host) => self.project.read(host).ok()?,
             MountSource::Text(text) => self.project.budget.spend(text.len()).then(|| text.clone()),
         }
     }
@@ -146,7 +150,10 @@ impl Container<'_> {
         let text = self.read(path);
         if text.is_none() {
             let name = match self.sources(path).first() {
-                Some(MountSource::Path(host)) => host.display().to_string(),
+                Some(MountSource::Path(host)) => {
+                    self.undecodable = self.undecodable.take().or(self.project.read(host).err());
+                    host.display().to_string()
+                }
                 _ => path.to_string(),
             };
             self.missing.push(shown(&name));

@@ -117,7 +117,7 @@ impl Project {
         let mut variables = Variables::from(input.environment.clone());
         let mut remarks = Remarks::default();
         let dot_env = self.dir.join(".env");
-        if let Some(text) = self.read(&dot_env) {
+        if let Some(text) = self.read(&dot_env)? {
             variables.add_file(&text, &self.budget);
             variables.extend(input.environment.clone());
         } else if dot_env.is_file() {
@@ -129,6 +129,9 @@ impl Project {
         let services = service::read_all(self, input.name, &file, &mut remarks)?;
         let containers: Vec<_> =
             services.iter().map(|service| container::start(self, service)).collect();
+        if let Some(error) = containers.iter().find_map(|it| it.undecodable.clone()) {
+            return Err(error);
+        }
         remarks.append(self.unreadable.take());
         let refusals = startup::check(&containers, &mut remarks);
         let chosen = deployment::choose(&containers, input, &mut remarks);
@@ -203,19 +206,21 @@ impl Project {
         parse(text).or_else(|error| parse(&clean_verbatim(text).text).map_err(|_| error))
     }
 
-    /// Returns the text of a file, unless it is missing or is not an ordinary text file. Lookalikes
-    /// become ASCII, which is safe because passwords are only compared with each other.
-    fn read(&self, path: &Path) -> Option<String> {
+    /// Returns the text of a file, unless it is missing or too large. Lookalikes become ASCII,
+    /// which is safe because passwords are only compared with each other.
+    ///
+    /// # Errors
+    /// If the file is not text.
+    fn read(&self, path: &Path) -> Result<Option<String>, Error> {
         if !path.is_file() || self.budget.is_spent() {
-            return None;
+            return Ok(None);
         }
-        let bytes = files::read_bytes(path, MAX_BYTES).ok()?;
+        let Ok(bytes) = files::read_bytes(path, MAX_BYTES) else { return Ok(None) };
         self.budget.spend(bytes.len());
         let name = path.display().to_string();
-        let warn = |error: Error| self.unreadable.borrow_mut().warn(error.at(&name).to_string());
-        let text = files::decode_text(bytes).map_err(warn).ok()?.text;
+        let text = files::decode_text(bytes).map_err(|error| error.at(&name))?.text;
         self.warn_of_lookalike(&name, &text);
-        Some(lookalike::plain(&text).replace("\r\n", "\n"))
+        Ok(Some(lookalike::plain(&text).replace("\r\n", "\n")))
     }
 
     /// Names the first lookalike outside comments.

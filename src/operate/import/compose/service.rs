@@ -234,7 +234,7 @@ impl ServiceReader<'_> {
             reader.inherit(service, inherited, depth + 1)?;
         }
         self.program(service, own);
-        self.environment(service, own);
+        self.environment(service, own)?;
         self.lifecycle(service, own);
         self.volumes(service, own);
         self.configs_and_secrets(service, own);
@@ -245,7 +245,7 @@ impl ServiceReader<'_> {
 
     fn other_file(&self, service: &str, path: &Path) -> Result<Yaml, Error> {
         let name = path.display().to_string();
-        let Some(text) = self.project.read(path) else {
+        let Some(text) = self.project.read(path)? else {
             return Err(error!(
                 "the service `{service}` extends one in {name}, which cannot be read",
                 "服务 `{service}` 继承自 {name} 中的服务，但无法读取该文件"
@@ -283,10 +283,10 @@ impl ServiceReader<'_> {
         service.command = command("command").or(service.command.take());
     }
 
-    fn environment(&self, service: &mut ComposeService, own: &Yaml) {
+    fn environment(&self, service: &mut ComposeService, own: &Yaml) -> Result<(), Error> {
         for entry in own.get("env_file").items() {
             let name = entry.text().or(entry.get("path").text()).unwrap_or_default();
-            if let Some(text) = self.project.read(&self.path(name)) {
+            if let Some(text) = self.project.read(&self.path(name))? {
                 let mut variables = self.project.variables.clone();
                 self.project.budget.spend(variables.bytes());
                 service.environment.extend(variables.add_file(&text, &self.project.budget));
@@ -295,6 +295,7 @@ impl ServiceReader<'_> {
             }
         }
         service.environment.extend(pairs(own.get("environment"), self.project));
+        Ok(())
     }
 
     fn lifecycle(&self, service: &mut ComposeService, own: &Yaml) {
