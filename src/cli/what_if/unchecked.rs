@@ -10,6 +10,8 @@ use engine::world::plan::Plan;
 pub(super) struct Unchecked {
     /// Whether every master that the input shows is known to save its data, and there is one.
     masters_save: bool,
+    /// Whether no server has sent its INFO, so that the question is only about the layout.
+    is_layout: bool,
     source: Source,
     promotion: Option<HinderedServer>,
 }
@@ -31,7 +33,7 @@ impl Unchecked {
                 has_unknown_users: servers.clone().any(|node| node.access.has_unknown_users),
             },
             masters_save: servers.all(|node| node.conf.appendonly || !node.conf.save.is_empty()),
-            promotion: None,
+            ..Unchecked::default()
         }
     }
 
@@ -44,6 +46,7 @@ impl Unchecked {
         let masters = Vec::from_iter(evidence.witnesses.iter().filter(is_master));
         Unchecked {
             masters_save: !masters.is_empty() && masters.iter().all(saves),
+            is_layout: evidence.witnesses.iter().all(|witness| witness.fields.role().is_none()),
             ..Unchecked::default()
         }
     }
@@ -74,7 +77,7 @@ impl Unchecked {
 
     /// Returns why no gate can pass.
     pub fn reason(&self, has_tried_restarts: bool, has_asked_all: bool) -> Option<String> {
-        if has_tried_restarts || has_asked_all && self.masters_save {
+        if self.is_layout || has_tried_restarts || has_asked_all && self.masters_save {
             return self.promotion.as_ref().map(HinderedServer::doubt);
         }
         let cure = if has_asked_all {

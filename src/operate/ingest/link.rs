@@ -188,12 +188,12 @@ impl MasterContact {
     pub fn describe_rejection(&self, name: &str) -> Option<String> {
         let Rejection { code, first, last } = self.rejection.as_ref()?;
         if distance(*first, *last) < Dur::secs(1) {
-            return Some(tr!("{name} was rejected with {code}.", "{name} 被以 {code} 拒绝。"));
+            return Some(tr!("{name} was rejected with {code}.", "{name} 遭到拒绝（{code}）。"));
         }
         let time = distance(*first, *last).rounded();
         Some(tr!(
             "{name} was rejected with {code} for {time}.",
-            "{name} 被以 {code} 拒绝，持续了 {time}。"
+            "{name} 遭到拒绝（{code}），持续了 {time}。"
         ))
     }
 }
