@@ -590,7 +590,8 @@ step("a click opens a packet, and reduced motion hides those that move", async (
   await clickOn(page, page.locator(".packet .target").last());
   assert.match(await text(page, "body"), /n\d to n\d [^]*Gossip: n\d is fine/);
   await page.locator("#play").click();
-  await page.waitForFunction(() => view.frame.stage.packets.length > 0);
+  await page.waitForFunction(() => view.playing && view.frame.stage.packets.length > 0);
+  await drawn(page);
   assert.equal(await page.locator(".packet:visible").count(), 0);
   await page.close();
 });
