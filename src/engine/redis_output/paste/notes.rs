@@ -84,7 +84,10 @@ fn note_in_row(line: &str, row: usize) -> Option<usize> {
     let words = &line[state..mark.unwrap_or(line.len())];
     let mut starts = words.match_indices(' ').map(|(at, _)| at + 1);
     let word = starts.find(|&at| !may_be_slots(words[at..].split(' ').next().unwrap_or_default()));
-    word.map(|at| state + at).or(mark)
+    let start = word.map(|at| state + at).or(mark)?;
+    // A replica has only open slots, so other numbers after its state belong to the note.
+    let lacks_slots = line[row..state].contains("slave ") && !line[state..start].contains('[');
+    Some(if lacks_slots { state + "connected".len() } else { start })
 }
 
 /// Damaged slots must be reported too, so any word that has mostly digits counts.

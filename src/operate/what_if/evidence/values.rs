@@ -88,18 +88,19 @@ fn flag_words(name: &str) -> Option<(&'static [&'static str], &'static [&'static
 impl Field {
     /// Words after a value of one word are a note. Further digits or fields make it unreadable.
     fn parse(name: &str, text: &str) -> Field {
-        let (word, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
-        let next = rest.split_ascii_whitespace().next().unwrap_or_default();
-        let has_more = word.parse::<u64>().is_ok() && next.parse::<u64>().is_ok()
-            || next.trim_end_matches(':').contains([':', '='])
-                && next.starts_with(char::is_lowercase);
-        let may_have_spaces = name == "name" || any_directive(name).is_some();
-        match Value::parse(name, if has_more { text } else { word }) {
-            Some(Value::Text) if may_have_spaces => {
-                Field { text: text.into(), value: Some(Value::Text) }
-            }
-            value => Field { text: if has_more { text } else { word }.into(), value },
-        }
+        let mut words = text.split_ascii_whitespace();
+        let (first, next) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+        let has_more = first.parse::<u64>().is_ok() && next.parse::<u64>().is_ok()
+            || next.starts_with(char::is_lowercase)
+                && next.trim_end_matches(':').contains([':', '=']);
+        let word = if has_more { text } else { first.trim_matches([',', ';', '!', '?', '*']) };
+        let value = Value::parse(name, word);
+        let text = match value {
+            Some(Value::Text) if name == "name" || any_directive(name).is_some() => text,
+            None | Some(Value::Text) if !has_more => first,
+            _ => word,
+        };
+        Field { text: text.into(), value }
     }
 }
 
