@@ -276,13 +276,14 @@ mod tests {
             "{note}"
         );
         assert_eq!(clean("port 7000\n").note(), None);
+        assert_eq!(clean("# redis.conf\nport 7000 # ours\n").text, "\nport 7000\n");
     }
 
     #[test]
     fn keeps_text_that_only_looks_like_a_prompt() {
         for text in [
             "# Replication\nrole:master\n",
-            "# redis.conf\nport 7000\nrequirepass \"a@b# c\"\n",
+            "port 7000\nrequirepass \"a@b# c\"\n",
             ">>> Performing Cluster Check (using node 127.0.0.1:7000)\n",
             "127.0.0.1:7000 (aaaaaaaa...) -> 0 keys | 8192 slots | 1 slaves.\n",
             "[[step]]\nat = \"5s\"\n",
