@@ -134,10 +134,14 @@ pub(super) fn run(args: &NewArgs) -> ExitCode {
 }
 
 fn write(args: &NewArgs) -> Result<(), Error> {
-    let draft = draft(args)?;
+    let mut draft = draft(args)?;
+    let obstacle = simulated_obstacle(&draft);
+    draft.expects_failover = args.from.is_some() && obstacle.is_some();
+    let mut warnings = warnings(&draft);
+    warnings.extend(obstacle);
     match args.out.as_deref() {
-        Some(path) if path != Path::new("-") => save(&draft, path),
-        _ => print(&draft),
+        Some(path) if path != Path::new("-") => save(&draft, warnings, path),
+        _ => print(&draft, warnings),
     }
 }
 
@@ -162,21 +166,21 @@ fn draft(args: &NewArgs) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn print(draft: &Draft) -> Result<(), Error> {
+fn print(draft: &Draft, warnings: Vec<String>) -> Result<(), Error> {
     let text = draft.text("new")?;
     output::print(|out| out.write_all(text.as_bytes()))?;
-    for warning in warnings(draft) {
+    for warning in warnings {
         output::warn(warning);
     }
     Ok(())
 }
 
-fn save(draft: &Draft, path: &Path) -> Result<(), Error> {
+fn save(draft: &Draft, warnings: Vec<String>, path: &Path) -> Result<(), Error> {
     let name = path.display().to_string();
     let text = draft.text(&name)?;
     Destinations::default().file("FILE", FileKind::UsersWork, Some(path)).check()?;
     replace_file(path, text.as_bytes())?;
-    output::show(&report(draft, &name))
+    output::show(&report(draft, warnings, &name))
 }
 
 fn from_options(args: &NewArgs) -> Result<Draft, Error> {
@@ -278,7 +282,6 @@ fn warnings(draft: &Draft) -> Vec<String> {
         let hidden = warnings.split_off(MAX_WARNINGS).len();
         warnings.push(more_in_file(hidden));
     }
-    warnings.extend(simulated_obstacle(draft));
     warnings
 }
 
@@ -300,7 +303,7 @@ fn more_in_file(hidden: usize) -> String {
     tr!("{hidden} more: see the top of the file.", "另有 {hidden} 条，见文件开头。")
 }
 
-fn report(draft: &Draft, name: &str) -> Report {
+fn report(draft: &Draft, warnings: Vec<String>, name: &str) -> Report {
     let mut report = output::report();
     let summary = draft.summary();
     let version = draft.version;
@@ -312,7 +315,7 @@ fn report(draft: &Draft, name: &str) -> Report {
         "In this scenario, a client writes and the master n1 is killed.",
         "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
     ));
-    for warning in warnings(draft) {
+    for warning in warnings {
         report.warning(warning);
     }
     report.blank();

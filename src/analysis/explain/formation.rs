@@ -167,6 +167,7 @@ impl SyncFailure<'_> {
             tr!("{name} has {trouble}", "{name} 无法与 {of} 同步：`{error}`")
         };
         if self.has_wrong_password {
+            let trouble = trouble.trim_end_matches('.');
             tr!(
                 "{trouble}; its masterauth is not the requirepass of {of}",
                 "{trouble}；它的 masterauth 与 {of} 的 requirepass 不一致"

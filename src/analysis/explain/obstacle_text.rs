@@ -95,7 +95,7 @@ impl LostMaster {
         };
         if needed > all {
             tr!(
-                "a failover needs {needed} {voters} that know each other, but has only {able}",
+                "a failover needs {needed} {voters} that know each other, not just {able}",
                 "故障转移需要 {needed} 个互相认识的{voters}，现在只有 {able} 个"
             )
         } else if all == 1 && !self.by_sentinels {

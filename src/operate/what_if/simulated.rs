@@ -69,7 +69,7 @@ fn unready_error(name: &str, w: &World) -> Error {
         )
     };
     error.with_help(text!(
-        "`slotscope run` shows what it has",
+        "`slotscope run` shows the state of each node",
         "可以用 `slotscope run` 查看它的情况"
     ))
 }

@@ -55,6 +55,8 @@ pub(crate) struct Draft {
     spread: Spread,
     /// The number of replicas that must confirm each write.
     pub wait: Option<usize>,
+    /// Whether a run fails unless n1 is replaced. Otherwise, users can try any fault or timeout.
+    pub expects_failover: bool,
     pub remarks: Remarks,
 }
 

@@ -237,9 +237,13 @@ fn steps(out: &mut Toml, draft: &Draft) {
         tr!("a run ends 10 s after its last step", "运行在最后一步的 10 s 后结束"),
     );
     out.key("at", time(FAULT_AT + watch), None);
-    out.key("expect.writes.client", quoted("app"), None);
     let comment = tr!("otherwise, the exit code is 1", "不满足时退出码为 1");
-    out.key("expect.writes.acked", quoted("> 0"), comment);
+    if draft.expects_failover {
+        out.key("expect.failover.of", quoted("n1"), comment);
+    } else {
+        out.key("expect.writes.client", quoted("app"), None);
+        out.key("expect.writes.acked", quoted("> 0"), comment);
+    }
 }
 
 /// Names the nodes or sentinels with these numbers: `n4 to n6`. `None` if there are none.

@@ -166,8 +166,8 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
     }
     if plan.network != NetModel::LOOPBACK {
         out.push(tr!(
-            "the scenario's network, since both sides run on loopback",
-            "场景中的网络设置，因为两侧都在回环接口上运行"
+            "the scenario's network, since the servers run on loopback",
+            "场景中的网络设置，因为服务器都在回环接口上运行"
         ));
     }
     if plan.nodes.iter().map(|node| node.conf.port).ne(own_ports(plan)) {

@@ -91,6 +91,7 @@ fn every_command_names_a_simulated_mistake() {
             let answer = run_in(dir.path(), command);
             assert!(answer.text().contains(cause), "{project}: {command}: {}", answer.text());
             answer.lacks(&["n2 replaced", "would survive"]);
+            assert!(!command.starts_with("run") || answer.code == Some(1), "{project}");
         }
     }
 }
