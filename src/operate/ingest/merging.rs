@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::collector::{Collector, event};
 use super::hosts::{self, LogWriter};
-use super::scan::LogScan;
+use super::scan::{LogScan, parse_line};
 use super::{Blow, Known, MAX_EVENTS, MergedLogs, Source, ids};
 use engine::base::{Bilingual, Error, Id, error, text};
 use engine::params::Config;
@@ -101,7 +101,7 @@ fn read_lines(
         let mut unwrapper = Unwrapper::default();
         let mut on_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
-            let Some(line) = read::line(unwrapped.text) else { return Ok(()) };
+            let Some(line) = parse_line(unwrapped.text) else { return Ok(()) };
             visit(HostId::new(first_host + writers.index_of(unwrapped.from, line.pid)), line)
         };
         if scan.is_newest_first() {

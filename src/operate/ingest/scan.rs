@@ -128,7 +128,7 @@ impl LogScan {
     fn process_line(&mut self, unwrapper: &mut Unwrapper, number: u64, text: &str) {
         self.has_text = self.has_text || !text.trim().is_empty();
         let unwrapped = unwrapper.line(text);
-        let Some(line) = line(unwrapped.text) else {
+        let Some(line) = parse_line(unwrapped.text) else {
             self.skip_line(number, unwrapped.text);
             return;
         };
@@ -274,6 +274,23 @@ impl ProcessScan {
     }
 }
 
+/// Parses a line. The checks before the start-up banner get the role `C`, as for Redis's servers.
+/// Valkey and sentinels log them under their own role, but with the pid from before daemonizing.
+pub(super) fn parse_line(text: &str) -> Option<Line<'_>> {
+    const CHECKS: [&str; 7] = [
+        "WARNING ",
+        "WARNING: Changing databases",
+        "Failed to test the kernel",
+        "Supervised by ",
+        "supervised by ",
+        "systemd supervision",
+        "upstart supervision",
+    ];
+    let line = line(text)?;
+    let is_check = CHECKS.iter().any(|check| line.text.starts_with(check));
+    Some(if is_check { Line { role: 'C', ..line } } else { line })
+}
+
 /// Returns whether this log line marks the start of a process.
 pub(super) fn is_start(text: &str) -> bool {
     text.starts_with("oO0OoO0OoO0Oo") || text.starts_with("Server started, ")
@@ -281,9 +298,7 @@ pub(super) fn is_start(text: &str) -> bool {
 
 /// Returns whether this line is only logged during startup.
 pub(super) fn is_start_up(text: &str) -> bool {
-    const LINES: [&str; 11] = [
-        "WARNING Memory overcommit",
-        "WARNING overcommit_memory",
+    const LINES: [&str; 9] = [
         "WARNING: The TCP backlog",
         "monotonic clock: ",
         "Running mode=",
