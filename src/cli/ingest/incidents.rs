@@ -141,7 +141,8 @@ fn incident_sentence(incident: &Incident) -> String {
     }
 }
 
-pub(super) fn add_list(report: &mut Report, incidents: &[Incident]) {
+/// Lists incidents with what else went down, except for the one that is `described` afterwards.
+fn add_list(report: &mut Report, incidents: &[Incident], described: Option<&Incident>) {
     let mut list = Table::new(["", ""].map(Column::left));
     let earlier = incidents.len().saturating_sub(MAX_INCIDENTS);
     if earlier > 0 {
@@ -150,6 +151,11 @@ pub(super) fn add_list(report: &mut Report, incidents: &[Incident]) {
     for incident in &incidents[earlier..] {
         let (began, _) = incident.span();
         list.row([format_timestamp(began), incident_sentence(incident)]);
+        if let Some(companions) = &incident.companions
+            && !described.is_some_and(|it| std::ptr::eq(it, incident))
+        {
+            list.row(["", companions]);
+        }
     }
     report.blank();
     report.table(list);
@@ -165,9 +171,13 @@ pub(super) fn add_several(
 ) {
     let mut described: Vec<&Incident> = incidents.iter().collect();
     if !report.is_verbose() {
-        add_list(report, incidents);
         let longest = incidents.iter().max_by_key(|incident| duration(incident));
-        described = Vec::from_iter(unresolved.last().copied().or(longest));
+        let is_full = !analysis.verdict.problems.is_empty()
+            || incidents.iter().any(|incident| incident.companions.is_some());
+        let chosen = unresolved.last().copied().or(longest);
+        let chosen = chosen.filter(|_| room == Room::Enough || !is_full);
+        add_list(report, incidents, chosen);
+        described = Vec::from_iter(chosen);
     }
     for incident in described {
         report.heading(incident_sentence(incident));

@@ -1,6 +1,6 @@
 //! The report of `slotscope ingest`.
 
-use super::incidents::{add_incident, add_list, add_several, summary};
+use super::incidents::{add_incident, add_several, summary};
 use super::layout::{Room, format_span};
 use super::{IngestArgs, merged_events, verdict, warnings};
 use crate::cli::output;
@@ -30,7 +30,6 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), Error> 
 fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     let mut report = output::report();
     let worst = analysis.verdict.problems.first().map(|problem| problem.harm);
-    let has_problem = worst.is_some();
     let mut incidents = analysis.incidents.clone();
     if worst == Some(Harm::LostData) {
         // The verdict describes these.
@@ -42,8 +41,6 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     report.aside(describe_logs(analysis));
     if let [only] = &incidents[..] {
         add_incident(&mut report, analysis, only, room);
-    } else if room == Room::Tight && has_problem {
-        add_list(&mut report, incidents);
     } else {
         add_several(&mut report, analysis, incidents, &unresolved, room);
     }
@@ -51,7 +48,7 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     warnings::add_warnings(&mut report, analysis, room);
     add_notes(&mut report, analysis, &args.fault, incidents);
     room.add_blank(&mut report);
-    if has_problem {
+    if worst.is_some() {
         verdict::add_advice(&mut report, &analysis.verdict);
     } else {
         verdict::add_verdict(&mut report, analysis, room);

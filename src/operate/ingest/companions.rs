@@ -25,7 +25,7 @@ pub(super) fn describe(
     let milestones = &incident.recap.milestones;
     let masters = match &incident.period {
         _ if milestones.is_manual || incident.is_data_loss => return None,
-        _ if incident.is_master_known => vec![servers.name_at(incident.server())],
+        _ if incident.is_master_known => vec![incident.server()],
         Some(period) if period.lapse <= Lapse::Silent => {
             period.masters.iter().map(String::as_str).collect()
         }

@@ -32,7 +32,6 @@ pub(super) fn unreachable_master(name: &str, line: &Quote) -> LogProblem {
     ))
 }
 
-/// Says `who` considers the server at `address` the master.
-pub(super) fn named_by(address: &str, who: &str) -> String {
-    tr!("{address} is named by {who}.", "{who} 给出的是 {address}。")
+pub(super) fn named_by(master: &str, who: &str) -> String {
+    tr!("{master} is named by {who}.", "{who} 给出的是 {master}。")
 }

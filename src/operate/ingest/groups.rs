@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::causes::name_with_id;
 use super::group_faults::{may_be_master, named_by, unreachable_master};
 use super::group_views::GroupViews;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
-use super::views::{LoggedView, ViewedPeer, down_addresses};
+use super::views::{LoggedView, ViewedPeer};
 use crate::analysis::explain::gate::Gate;
 use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
 use engine::base::{listed, tr};
@@ -169,16 +170,16 @@ impl<'a> GroupJudge<'a> {
         let is_certain = are_apart || views.iter().all(|view| view.has_its_first_master);
         let harm = if is_certain { Harm::TwoMasters } else { Harm::Doubt };
         let group = self.name;
-        let addresses = Vec::from_iter(named.keys().copied());
+        let masters = Vec::from_iter(named.keys().map(|at| self.servers.name_at(at)));
         let text = tr!(
             "The sentinels name {} different masters for {group}: {}.",
             "各哨兵给出了 {} 个不同的 {group} 主节点：{}。",
-            addresses.len(),
-            listed(&addresses)
+            masters.len(),
+            listed(&masters)
         );
         let mut problem = LogProblem::new(harm, text, line).at(Gate::Clients);
-        for (address, sentinels) in named {
-            problem.details.push(named_by(address, &self.listed(sentinels)));
+        for (master, sentinels) in masters.iter().zip(named.values()) {
+            problem.details.push(named_by(master, &self.listed(sentinels)));
         }
         Some(problem)
     }
@@ -191,14 +192,15 @@ impl<'a> GroupJudge<'a> {
         running: &[HostAndView<'a>],
         verdict: &mut LogVerdict,
     ) {
+        let master = self.servers.name_at(master);
         let harm =
             if 2 * supporters.len() > running.len() { Harm::Disagreement } else { Harm::Doubt };
         for (host, view) in running {
             let name = self.servers.name(*host);
-            if view.announced_master() != master
+            let other = self.servers.name_at(view.announced_master());
+            if other != master
                 && let Some(line) = &view.last
             {
-                let other = view.announced_master();
                 let text = tr!(
                     "{name} names {other} as the master, not {master}.",
                     "{name} 认为主节点是 {other}，而不是 {master}。"
@@ -220,6 +222,7 @@ impl<'a> GroupJudge<'a> {
         let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
         if let Some(line) = tilts.first() {
             let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
+            let master = self.servers.name_at(master);
             let text = tr!("Not all sentinels watch {master}.", "并非所有哨兵都在监控 {master}。");
             let mut problem = LogProblem::new(harm, text, line).at(Gate::Suspicion);
             problem.details = self.idle_sentences();
@@ -261,6 +264,7 @@ impl<'a> GroupJudge<'a> {
                 verdict.problems.push(unreachable_master(name, line));
             } else {
                 let goes_on = promotion.is_some_and(|it| it.line.clock < server.last.clock);
+                let master = self.servers.name_at(master);
                 verdict.problems.push(may_be_master(name, master, &server.last, goes_on));
             }
         }
@@ -269,19 +273,16 @@ impl<'a> GroupJudge<'a> {
     /// Adds the replicas that the sentinels do not reach, and the old masters without a log.
     fn add_unreachable_replicas(&self, supporters: &[HostAndView<'a>], verdict: &mut LogVerdict) {
         for peer in self.down_replicas(supporters) {
+            let Some(line) = &peer.down else { continue };
             let server = self.server_at(&peer.address);
+            let name = self.servers.name_at(&peer.address);
             if server.is_none() && self.views.former_masters.contains(&peer.address) {
-                if let Some(line) = &peer.down {
-                    verdict.problems.push(unreachable_master(&peer.address, line));
-                }
-            } else if server.is_none_or(|server| server.run.is_replica)
-                && let Some(line) = &peer.down
-            {
-                let address = &peer.address;
+                verdict.problems.push(unreachable_master(name, line));
+            } else if server.is_none_or(|server| server.run.is_replica) {
                 let who = self.listed(supporters);
                 let text = tr!(
-                    "The replica {address} does not reply to {who}.",
-                    "{who} 收不到从节点 {address} 的回复。"
+                    "The replica {name} does not reply to {who}.",
+                    "{who} 收不到从节点 {name} 的回复。"
                 );
                 verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
             }
@@ -320,6 +321,7 @@ impl<'a> GroupJudge<'a> {
                 && self.views.former_masters.contains(other)
                 && let Some(line) = &server.role_line
             {
+                let (other, master) = (self.servers.name_at(other), self.servers.name_at(master));
                 let text = tr!(
                     "{name} follows {other}, not {master}.",
                     "{name} 跟随的是 {other}，而不是 {master}。"
@@ -334,12 +336,15 @@ impl<'a> GroupJudge<'a> {
     fn missing_sentinels(&self, supporters: &[HostAndView<'a>]) -> Option<LogProblem> {
         let (_, view) = supporters.iter().max_by_key(|(_, view)| view.reached_sentinels())?;
         let line = view.sentinels.values().find_map(|peer| peer.down.as_ref())?;
-        let addresses = down_addresses(view.sentinels.values());
-        let who = listed(&addresses);
-        let text = if addresses.len() == 1 {
-            tr!("The sentinel at {who} is considered down.", "位于 {who} 的哨兵被判定为下线。")
+        let mut down = BTreeSet::new();
+        for (id, peer) in view.sentinels.iter().filter(|(_, peer)| peer.down.is_some()) {
+            down.insert(name_with_id(id, self.servers.names).unwrap_or(&peer.address));
+        }
+        let who = listed(&Vec::from_iter(&down));
+        let text = if down.len() == 1 {
+            tr!("The sentinel {who} is considered down.", "哨兵 {who} 被判定为下线。")
         } else {
-            tr!("The sentinels at {who} are considered down.", "位于 {who} 的哨兵被判定为下线。")
+            tr!("The sentinels {who} are considered down.", "哨兵 {who} 被判定为下线。")
         };
         let mut problem = LogProblem::new(Harm::Risk, text, line);
         let lost = LostMaster {

@@ -143,7 +143,7 @@ impl Handover {
         incident.title = self.kind.title(name);
         incident.remarks.extend(self.kind.remark(name));
         if let HandoverKind::Failover(target) = self.kind {
-            incident.recap.successor = Some(target.address);
+            incident.recap.successor = Some(servers.name_at(&target.address).into());
         }
         incident
     }

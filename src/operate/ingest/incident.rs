@@ -28,6 +28,8 @@ pub struct Incident {
     /// If the outage went on after the last milestone, the last time at which it was seen.
     pub lasted_until: Option<u64>,
     pub remarks: Vec<String>,
+    /// The remark on what went down with the master.
+    pub companions: Option<String>,
     /// If the outage is not over, the command that settles it, and a warning.
     pub advice: Vec<String>,
     pub option: Option<FailoverOption>,
@@ -100,7 +102,7 @@ impl Incident {
         milestones.suspected.or(milestones.failed).map(|at| at.0)
     }
 
-    /// Returns the master's name, or its address if sentinels call it `GROUP (ADDRESS)`.
+    /// Returns the master's name, without the group in `GROUP (NAME)`.
     pub fn server(&self) -> &str {
         let master = &self.recap.master;
         master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'))

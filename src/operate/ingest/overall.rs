@@ -45,7 +45,7 @@ pub(super) fn find(
         node_timeout,
         failing_until: verdict.has(Harm::Outage).then_some(end),
     });
-    periods::add_to_incidents(&periods, &mut incidents, servers);
+    periods::add_to_incidents(&periods, &mut incidents);
     let mut incidents = join_repeated(incidents);
     for incident in &mut incidents {
         if let Some(sentence) = companions::describe(incident, trace, servers, node_timeout) {
@@ -73,7 +73,7 @@ fn add_companions(sentence: String, incident: &mut Incident, verdict: &mut LogVe
     let mut lost = verdict.problems.iter_mut().filter(|problem| problem.is_master_down);
     match lost.find(|problem| problem.text.contains(incident.server())) {
         Some(problem) if !incident.is_over() => problem.details.insert(0, sentence),
-        _ => incident.remarks.insert(0, sentence),
+        _ => incident.remarks.insert(0, incident.companions.insert(sentence).clone()),
     }
 }
 

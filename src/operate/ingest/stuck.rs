@@ -65,15 +65,16 @@ impl<'a> GroupJudge<'a> {
         let down = self.down_replicas(running);
         let mut replicas = Vec::new();
         for peer in running.iter().flat_map(|(_, view)| view.replicas.values()) {
-            if replicas.iter().all(|known: &Heir| known.name != peer.address) {
+            let name = self.servers.name_at(&peer.address);
+            if replicas.iter().all(|known: &Heir| known.name != name) {
                 let is_down = down.iter().any(|it| it.address == peer.address);
                 let drawback = is_down.then_some(Drawback::Silent);
-                replicas.push(Heir { name: peer.address.clone(), drawback });
+                replicas.push(Heir { name: name.into(), drawback });
             }
         }
         let best = running.iter().max_by_key(|(_, view)| view.reached_sentinels());
         LostMaster {
-            name: address.into(),
+            name: self.servers.name_at(address).into(),
             by_sentinels: true,
             impediments,
             votes: best.and_then(|(_, view)| self.views.votes(view)),
@@ -132,7 +133,7 @@ impl<'a> GroupJudge<'a> {
     }
 
     fn describe_suspicion(&self, address: &str, running: &[HostAndView<'a>]) -> String {
-        let name = self.name;
+        let (name, master) = (self.name, self.servers.name_at(address));
         let mut accusers = running.to_vec();
         accusers.retain(|(_, view)| view.announced_master_down().is_some());
         let mut who = self.listed(&accusers);
@@ -143,8 +144,8 @@ impl<'a> GroupJudge<'a> {
         }
         let consider = if accusers.len() == 1 && !is_confirmed { "considers" } else { "consider" };
         tr!(
-            "{who} {consider} the master of {name}, {address}, down.",
-            "{who} 认为 {name} 的主节点 {address} 已下线。"
+            "{who} {consider} the master of {name}, {master}, down.",
+            "{who} 认为 {name} 的主节点 {master} 已下线。"
         )
     }
 }

@@ -1,6 +1,6 @@
 //! What one sentinel believes about one monitored master, according to its events.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::elapsed;
@@ -287,10 +287,4 @@ impl LoggedView {
             _ => {}
         }
     }
-}
-
-/// Returns the addresses of the peers that are down, sorted and each once.
-pub(super) fn down_addresses<'a>(peers: impl Iterator<Item = &'a ViewedPeer>) -> Vec<String> {
-    let down = peers.filter(|peer| peer.down.is_some()).map(|peer| peer.address.clone());
-    down.collect::<BTreeSet<_>>().into_iter().collect()
 }

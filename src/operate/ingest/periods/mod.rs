@@ -255,11 +255,7 @@ fn earliest_start(spells: &[Spell], activity: &LogActivity) -> Option<u64> {
 }
 
 /// Gives each outage to the incident that tells how it ended, or else adds one.
-pub(super) fn add_to_incidents(
-    periods: &[Period],
-    incidents: &mut Vec<Incident>,
-    servers: LoggedServers<'_>,
-) {
+pub(super) fn add_to_incidents(periods: &[Period], incidents: &mut Vec<Incident>) {
     for period in periods.iter().filter(|it| it.lapse == Lapse::CutOff && it.end.is_some()) {
         let (name, until) = (&period.masters[0], time_of_day(period.to));
         if let Some(failover) =
@@ -273,9 +269,8 @@ pub(super) fn add_to_incidents(
         }
     }
     for period in periods.iter().filter(|period| period.lapse <= Lapse::Paused) {
-        let is_of_it = |incident: &Incident| {
-            period.masters.iter().any(|name| name == servers.name_at(incident.server()))
-        };
+        let is_of_it =
+            |incident: &Incident| period.masters.iter().any(|name| name == incident.server());
         let tells_end = |incident: &&mut Incident| {
             let is_failover = incident.recap.successor.is_some();
             let fits = match period.end {

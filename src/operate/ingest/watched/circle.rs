@@ -5,7 +5,6 @@ use crate::analysis::explain::gate::Gate;
 use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
 use crate::operate::ingest::{incident::Incident, outage::Sign, servers::LoggedServers};
 use engine::base::{listed, tr};
-use engine::trace::HostId;
 
 pub(super) struct ReplicationCircle<'a> {
     group: &'a str,
@@ -18,14 +17,14 @@ pub(super) struct ReplicationCircle<'a> {
 struct OrderedLink<'a> {
     replica: &'a str,
     master: &'a str,
-    by: HostId,
+    by: &'a str,
 }
 
 impl<'a> ReplicationCircle<'a> {
     pub fn find(
         name: &'a str,
         group: &'a LoggedGroup,
-        servers: LoggedServers<'_>,
+        servers: LoggedServers<'a>,
     ) -> Option<ReplicationCircle<'a>> {
         let last_order = &group.orders.values().max_by_key(|order| order.line.clock)?.line;
         // An order may not have arrived, and the logs of the servers say so.
@@ -35,26 +34,26 @@ impl<'a> ReplicationCircle<'a> {
         let mut links = Vec::new();
         for (replica, order) in &group.orders {
             let master = order.follow.as_ref().filter(|at| group.orders.contains_key(*at))?;
-            links.push(OrderedLink { replica, master, by: order.line.host });
+            let (replica, master) = (servers.name_at(replica), servers.name_at(master));
+            links.push(OrderedLink { replica, master, by: servers.name(order.line.host) });
         }
         let gate = if group.views.is_down() { Gate::Clients } else { Gate::Suspicion };
         Some(ReplicationCircle { group: name, links, last_order, gate })
     }
 
     /// Returns the outage, which lasts until the logs `end`.
-    pub fn incident(&self, servers: LoggedServers<'_>, end: u64) -> Incident {
+    pub fn incident(&self, end: u64) -> Incident {
         let name = self.group;
         Incident {
             title: Some(tr!("{name} has no master", "{name} 没有主节点")),
-            remarks: self.links.iter().map(|link| link.describe(servers)).collect(),
+            remarks: self.links.iter().map(OrderedLink::describe).collect(),
             lasted_until: Some(end),
             ..Incident::new(Some(name.into()), Some((self.last_order.clock, Sign::Command)))
         }
     }
 
-    pub fn problem(&self, servers: LoggedServers<'_>) -> LogProblem {
+    pub fn problem(&self) -> LogProblem {
         let text = if let [OrderedLink { master, by, .. }] = self.links[..] {
-            let by = servers.name(by);
             tr!("{by} has told {master} to replicate itself.", "{by} 让 {master} 去复制它自己。")
         } else {
             let who = listed(&Vec::from_iter(self.links.iter().map(|link| link.replica)));
@@ -65,9 +64,8 @@ impl<'a> ReplicationCircle<'a> {
 }
 
 impl OrderedLink<'_> {
-    fn describe(&self, servers: LoggedServers<'_>) -> String {
-        let OrderedLink { replica, master, .. } = self;
-        let by = servers.name(self.by);
+    fn describe(&self) -> String {
+        let OrderedLink { replica, master, by } = self;
         tr!(
             "{replica} follows {master}, which {by} considers the master",
             "{replica} 在复制 {master}，因为 {by} 认为后者是主节点"

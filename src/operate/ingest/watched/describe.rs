@@ -5,19 +5,19 @@ use super::outage::{
     OutageEvent, OutageOutcome,
 };
 use crate::analysis::explain::recap::Recap;
-use crate::operate::ingest::{incident::Incident, outage::time_of_day};
+use crate::operate::ingest::{incident::Incident, outage::time_of_day, servers::LoggedServers};
 use crate::support::report::counted;
 use engine::base::{Lang, SimTime, tr};
 use engine::redis::registry::Registry;
 use engine::trace::HostId;
 
 impl GroupOutage {
-    pub fn incident(&self, names: &Registry) -> Incident {
-        let name = |host: HostId| names.host_name(host).to_string();
+    pub fn incident(&self, servers: LoggedServers<'_>) -> Incident {
+        let name = |host: HostId| servers.name(host).to_string();
         let recap = Recap {
-            master: self.master.to_string(),
+            master: self.master.label(servers),
             milestones: self.milestones,
-            successor: self.successor(names),
+            successor: self.successor(servers),
             first_to_suspect: self.first_to_suspect.map(name),
             leader: self.leader.map(name),
             agreeing: self.agreeing,
@@ -27,38 +27,42 @@ impl GroupOutage {
         Incident {
             recap,
             is_master_known: true,
-            title: self.title(),
+            title: self.title(servers),
             sign: self.sign,
             ended: self.ended(),
             lasted_until: self.lasted_until(),
-            remarks: self.remarks(names),
+            remarks: self.remarks(servers),
             ..Incident::default()
         }
     }
 
-    fn successor(&self, names: &Registry) -> Option<String> {
+    fn successor(&self, servers: LoggedServers<'_>) -> Option<String> {
         let OutageOutcome::Replaced(new) = &self.outcome else { return None };
-        Some(match new.host {
-            Some(host) => format!("{} ({})", new.address, names.host_name(host)),
-            None => new.address.clone(),
+        let name = servers.name_at(&new.address);
+        Some(match new.host.map(|host| servers.name(host)) {
+            // Only the time of its promotion ties this log to the address.
+            Some(log) if log != name => format!("{name} ({log})"),
+            _ => name.into(),
         })
     }
 
-    fn title(&self) -> Option<String> {
+    fn title(&self, servers: LoggedServers<'_>) -> Option<String> {
         let OutageOutcome::Returned { length, .. } = self.outcome else { return None };
         Some(tr!(
             "{} was considered down for {}, and was not replaced",
             "{} 被认为下线了 {}，没有被接替",
-            self.master,
+            self.master.label(servers),
             length.rounded()
         ))
     }
 
-    fn remarks(&self, names: &Registry) -> Vec<String> {
-        let master = &self.master.address;
+    fn remarks(&self, servers: LoggedServers<'_>) -> Vec<String> {
+        let master = servers.name_at(&self.master.address);
         match &self.outcome {
-            OutageOutcome::Replaced(new) => describe_replacement(new, self.milestones.promoted),
-            OutageOutcome::Aborted(failed) => describe_attempts(master, failed, names),
+            OutageOutcome::Replaced(new) => {
+                describe_replacement(servers.name_at(&new.address), new, self.milestones.promoted)
+            }
+            OutageOutcome::Aborted(failed) => describe_attempts(master, failed, servers.names),
             OutageOutcome::Returned { back, had_quorum: true, .. } => {
                 vec![describe_return(master, *back)]
             }
@@ -76,7 +80,11 @@ impl GroupOutage {
     }
 }
 
-fn describe_replacement(new: &LoggedReplacement, promoted: Option<SimTime>) -> Vec<String> {
+fn describe_replacement(
+    to: &str,
+    new: &LoggedReplacement,
+    promoted: Option<SimTime>,
+) -> Vec<String> {
     if !new.has_leaders_log {
         return vec![tr!(
             "the log of the sentinel that led the failover is missing",
@@ -84,7 +92,6 @@ fn describe_replacement(new: &LoggedReplacement, promoted: Option<SimTime>) -> V
         )];
     }
     let (Some(at), Some(named)) = (new.writable, promoted) else { return Vec::new() };
-    let to = &new.address;
     vec![tr!(
         "{to} accepts writes from {}, but clients can learn its address only from {}",
         "{to} 从 {} 起就接受写入，但客户端要到 {} 才能得知它的地址",

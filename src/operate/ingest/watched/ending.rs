@@ -33,8 +33,8 @@ impl SentinelReader<'_> {
             let mut verdict = judge.verdict();
             let mut open = self.unfinished(group);
             if let Some(circle) = ReplicationCircle::find(name, group, self.servers) {
-                open.push(circle.incident(self.servers, end));
-                verdict.problems.insert(0, circle.problem(self.servers));
+                open.push(circle.incident(end));
+                verdict.problems.insert(0, circle.problem());
             } else if open.is_empty() {
                 open.extend(self.untried_outage(name, group, end));
             }
@@ -51,7 +51,7 @@ impl SentinelReader<'_> {
     fn past_incidents(&self) -> Vec<Incident> {
         let mut incidents: Vec<Incident> = Vec::new();
         for outage in &self.outages {
-            let mut incident = outage.incident(self.servers.names);
+            let mut incident = outage.incident(self.servers);
             let is_earlier_attempt =
                 |other: &Incident| other.recap.master == incident.recap.master && !other.is_over();
             if incident.recap.successor.is_some()
@@ -98,7 +98,7 @@ impl SentinelReader<'_> {
             let is_retry = self.continued_outage(attempt).is_some();
             if attempt.outage.is_none() && is_running && !is_retry {
                 let outage = self.outage(attempt, OutageOutcome::Unfinished);
-                open.push(outage.incident(self.servers.names));
+                open.push(outage.incident(self.servers));
             }
         }
         open
@@ -115,7 +115,7 @@ impl SentinelReader<'_> {
         if group.views.is_down() {
             let attempt = group.unstarted_attempt(name, host, end);
             let outage = self.outage(&attempt, OutageOutcome::Untried { until: end });
-            return Some(outage.incident(self.servers.names));
+            return Some(outage.incident(self.servers));
         }
         if self.idleness.tilts.is_empty() {
             return None;
@@ -123,8 +123,8 @@ impl SentinelReader<'_> {
         // Sentinels in TILT report nothing, so only the replicas show the loss.
         let address = view.announced_master();
         let since = self.first_lost_link(address).filter(|&at| at >= group.master_since)?;
-        let master = MonitoredMaster::new(name, address.into());
-        let incident = Incident::new(Some(master.to_string()), Some((since, Sign::Link)));
+        let master = MonitoredMaster::new(name, address.into()).label(self.servers);
+        let incident = Incident::new(Some(master), Some((since, Sign::Link)));
         Some(Incident { lasted_until: Some(end), ..incident })
     }
 

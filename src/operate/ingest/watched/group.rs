@@ -1,9 +1,9 @@
 //! A master that sentinels monitor, and their attempts to replace it that are under way.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 
+use crate::operate::ingest::servers::LoggedServers;
 use crate::operate::ingest::{Sighting, group_views::GroupViews, verdict::Quote, views::address};
 use engine::base::SimTime;
 use engine::trace::sentinel::{Kind, Subject};
@@ -26,15 +26,13 @@ impl MonitoredMaster {
         MonitoredMaster::new(&about.group, format!("{}:{}", about.host(), about.at.port))
     }
 
-    /// Returns whether a name that the user gave is the group's, or the one shown in brackets.
+    /// Returns whether a name that the user gave is the group's, or the address.
     pub fn is_called(&self, name: &str) -> bool {
-        *self.group == *name || self.to_string().contains(&format!("({name})"))
+        *self.group == *name || self.address == name
     }
-}
 
-impl fmt::Display for MonitoredMaster {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.group, self.address)
+    pub fn label(&self, servers: LoggedServers<'_>) -> String {
+        format!("{} ({})", self.group, servers.name_at(&self.address))
     }
 }
 
