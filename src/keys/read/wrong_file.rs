@@ -169,7 +169,8 @@ fn repeats_words(items: &[Item]) -> bool {
         items.iter().map(|item| item.text.as_str()).filter(|text| is_word(text) || is_number(text));
     // Each scan ends with the cursor 0.
     let is_scan = items.first().is_some_and(|first| !first.is_typed && is_number(&first.text));
-    let repeats = plain.filter(|text| !seen.insert(*text) && !(is_scan && *text == "0")).count();
+    let repeated = plain.filter(|text| !seen.insert(*text));
+    let repeats = repeated.filter(|text| !is_scan || *text != "0").count();
     let has_both =
         seen.iter().any(|text| is_number(text)) && !items.iter().all(|it| is_number(&it.text));
     repeats >= MIN_REPEATS && repeats * 100 >= items.len() * MIN_PERCENT && has_both

@@ -229,7 +229,7 @@ fn lacks_its_end(exchange: &Exchange<'_>) -> bool {
         return false;
     };
     let ends = ["parallel-syncs", "slave-repl-offset", "voted-leader-epoch"];
-    let has_end = ends.iter().any(|field| record.contains_key(*field));
+    let has_end = ends.iter().any(|field| record.contains_key(field));
     !record.contains_key("flags") || record.contains_key("link-pending-commands") && !has_end
 }
 
