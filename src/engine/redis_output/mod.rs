@@ -1,5 +1,5 @@
 //! Parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES,
-//! INFO, SLOTS, SHARDS and LINKS.
+//! INFO, SLOTS and SHARDS.
 //!
 //! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes
 //! through `paste` first. Start with [`parse_nodes`], then [`Tokens`] and [`parse_shards`].
@@ -18,10 +18,7 @@ pub use check::{is_check, parse_check};
 pub use cli::parse_cli;
 pub use info::{ClusterInfo, InfoSection, parse_cluster_info, parse_info, subfields};
 pub use nodes::{NodeFlags, NodeLine, NodeName, NodesText, NodesVars, OpenSlot, parse_nodes};
-pub use replies::{
-    Endpoint, LinkRow, ReplyError, Shard, ShardNode, SlotsRow, parse_links, parse_shards,
-    parse_slots,
-};
+pub use replies::{ServedRange, parse_shards, parse_slots};
 pub use tokens::{Form, ListKind, Token, Tokens, unquote};
 
 use std::fmt;

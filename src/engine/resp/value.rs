@@ -129,6 +129,13 @@ impl Value {
         }
     }
 
+    /// Returns the value with this name in a map, in either protocol.
+    pub fn field(&self, name: &str) -> Option<&Value> {
+        let (_, value) =
+            self.as_pairs()?.into_iter().find(|(key, _)| key.as_str() == Some(name))?;
+        Some(value)
+    }
+
     /// Appends the encoded value. redis: networking.c addReply* @7.0.15
     pub fn encode(&self, protocol: Protocol, out: &mut Vec<u8>) {
         self.emit(protocol, out);

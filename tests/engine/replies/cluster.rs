@@ -2,14 +2,22 @@
 
 use engine::base::Dur;
 use engine::redis_output::{
-    NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_links, parse_nodes, parse_shards,
-    parse_slots,
+    NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_nodes, parse_shards, parse_slots,
 };
 use engine::resp::{Protocol, Value};
 use engine::trace::HostId;
 
 use super::{PORTS, text};
 use crate::support::Cluster;
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().unwrap()
+}
+
+/// Returns one field of each map in a list.
+fn column<'a>(list: &'a Value, name: &str) -> Vec<&'a str> {
+    items(list).iter().map(|map| map.field(name).unwrap().as_str().unwrap()).collect()
+}
 
 #[test]
 fn parses_cluster_replies_in_both_protocols() {
@@ -32,26 +40,30 @@ fn parses_cluster_replies_in_both_protocols() {
 
         for protocol in [Protocol::Resp2, Protocol::Resp3] {
             let convert = |v: Value| if protocol == Protocol::Resp2 { v.into_resp2() } else { v };
-            let slots = parse_slots(&convert(cluster.ask(n, "CLUSTER SLOTS"))).unwrap();
-            let ranges: Vec<_> =
-                slots.iter().map(|row| (row.first, row.last, row.nodes.len())).collect();
-            assert_eq!(ranges, [(0, 5460, 2), (5461, 10922, 2), (10923, 16383, 2)]);
-            assert_eq!(slots[1].nodes[0].name.as_str(), cluster.id(1));
+            let slots = convert(cluster.ask(n, "CLUSTER SLOTS"));
+            let ranges = parse_slots(&slots).unwrap();
+            let bounds = Vec::from_iter(ranges.iter().map(|range| (range.first, range.last)));
+            assert_eq!(bounds, [(0, 5460), (5461, 10922), (10923, 16383)]);
+            assert!(items(&slots).iter().all(|row| items(row).len() == 4));
+            let second_master = &items(&items(&slots)[1])[2];
+            assert_eq!(text(&items(second_master)[2]), cluster.id(1));
 
-            let shards = parse_shards(&convert(cluster.ask(n, "CLUSTER SHARDS"))).unwrap();
-            assert_eq!(shards.len(), 3);
-            for shard in &shards {
-                let roles: Vec<_> = shard.nodes.iter().map(|node| node.is_master).collect();
-                assert_eq!((shard.slots.len(), roles), (1, vec![true, false]));
-                assert!(shard.nodes.iter().all(|node| node.health == "online"));
+            let shards = convert(cluster.ask(n, "CLUSTER SHARDS"));
+            let mut served = parse_shards(&shards).unwrap();
+            served.sort_by_key(|range| range.first);
+            assert_eq!((items(&shards).len(), served), (3, ranges));
+            for shard in items(&shards) {
+                let nodes = shard.field("nodes").unwrap();
+                assert_eq!(column(nodes, "role"), ["master", "replica"]);
+                assert_eq!(column(nodes, "health"), ["online"; 2]);
             }
 
-            let links = parse_links(&convert(cluster.ask(n, "CLUSTER LINKS"))).unwrap();
-            assert_eq!(links.iter().filter(|link| link.to).count(), 5);
-            assert_eq!(links.iter().filter(|link| !link.to).count(), 5);
-            assert!(
-                links.iter().all(|link| link.events == "r" && link.create_time > 1_800_000_000_000)
-            );
+            let links = convert(cluster.ask(n, "CLUSTER LINKS"));
+            assert_eq!(column(&links, "direction"), ["to", "from"].repeat(5));
+            assert_eq!(column(&links, "events"), ["r"; 10]);
+            for link in items(&links) {
+                assert!(link.field("create-time").unwrap().as_int() > Some(1_800_000_000_000));
+            }
         }
         // The output of redis-cli parses to the same reply.
         let shards = cluster.ask(n, "CLUSTER SHARDS").into_resp2();

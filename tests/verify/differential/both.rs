@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use engine::base::Dur;
-use engine::redis_output::{parse_cluster_info, parse_nodes, parse_slots};
+use engine::redis_output::{parse_cluster_info, parse_nodes};
 use engine::resp::{Protocol, ReplyReader, Value};
 
 use super::real::{self, Servers};
@@ -183,7 +183,7 @@ impl Both {
         let views: [(&str, Shape); 7] = [
             ("CLUSTER NODES", shape::nodes),
             ("CLUSTER INFO", shape::cluster_info),
-            ("CLUSTER SLOTS", shape::slots),
+            ("CLUSTER SLOTS", Names::value),
             ("CLUSTER SHARDS", shape::shards),
             ("CLUSTER LINKS", shape::links),
             ("CLUSTER MYID", Names::value),
@@ -291,7 +291,7 @@ impl Both {
 fn is_settled(servers: &mut Servers, n: usize) -> bool {
     let info = servers.ask(n, &["CLUSTER", "INFO"]);
     let nodes = servers.ask(n, &["CLUSTER", "NODES"]);
-    let slots = parse_slots(&servers.ask(n, &["CLUSTER", "SLOTS"])).expect("CLUSTER SLOTS");
+    let slots = servers.ask(n, &["CLUSTER", "SLOTS"]);
     let replication = servers.ask(n, &["INFO", "replication"]);
     let text = |v: &Value| v.as_str().unwrap_or_default().to_string();
     text(&info).contains("cluster_state:ok")
@@ -299,6 +299,5 @@ fn is_settled(servers: &mut Servers, n: usize) -> bool {
         && !text(&nodes).contains("handshake")
         && !text(&nodes).contains("disconnected")
         && !text(&replication).contains("link_status:down")
-        && slots.len() == 3
-        && slots.iter().all(|row| row.nodes.len() == 2)
+        && shape::has_three_pairs(&slots)
 }

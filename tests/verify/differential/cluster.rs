@@ -4,7 +4,6 @@
 //! If two masters bump their configEpoch at about the same time, node ids and timing decide which
 //! one gets the higher epoch. From then on epochs are compared by structure, see [`shape::Epochs`].
 
-use engine::redis_output::parse_slots;
 use engine::resp::{Protocol, Value};
 use engine::world::plan::Action;
 
@@ -98,7 +97,7 @@ fn redirections(both: &mut Both) {
             "CLUSTER DELSLOTS 5061",
         ],
     );
-    both.compare_shaped("m0", "CLUSTER SLOTS", shape::slots);
+    both.compare_lines("m0", &["CLUSTER SLOTS"]);
     both.compare_shaped("m0", "CLUSTER SHARDS", shape::shards);
     both.compare_lines(
         "m0",
@@ -354,10 +353,7 @@ fn forced_failovers(both: &mut Both) {
 fn endpoints(both: &mut Both) {
     // A returning replica is listed once its offset is known.
     for role in ["m0", "m1"] {
-        both.until(role, "CLUSTER SLOTS", "every master has a replica", |v| {
-            parse_slots(v)
-                .is_ok_and(|rows| rows.len() == 3 && rows.iter().all(|row| row.nodes.len() == 2))
-        });
+        both.until(role, "CLUSTER SLOTS", "every master has a replica", shape::has_three_pairs);
     }
     both.compare_lines("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
     both.compare_lines("r1", &["CONFIG SET cluster-announce-hostname host-4.example"]);

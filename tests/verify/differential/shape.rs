@@ -3,7 +3,7 @@
 
 use engine::redis_output::{
     InfoSection, NodeFlags, NodeLine, NodesText, OpenSlot, parse_cluster_info, parse_info,
-    parse_links, parse_nodes, parse_shards, parse_slots, subfields,
+    parse_nodes, subfields,
 };
 use engine::resp::Value;
 
@@ -199,29 +199,40 @@ pub fn cluster_info(names: &Names, value: &Value) -> String {
     format!("{info:?}")
 }
 
-/// Formats CLUSTER SLOTS.
-pub fn slots(names: &Names, value: &Value) -> String {
-    let rows = parse_slots(value).unwrap_or_else(|e| panic!("{e}"));
-    names.plain(&format!("{rows:?}"))
+/// Whether a reply to CLUSTER SLOTS has three ranges, each with a master and a replica.
+pub fn has_three_pairs(slots: &Value) -> bool {
+    let rows = slots.as_array().unwrap_or_default();
+    rows.len() == 3 && rows.iter().all(|row| matches!(row.as_array(), Some([_, _, _, _])))
 }
 
-/// Formats CLUSTER SHARDS, sorted by slot, without offsets.
+/// Formats CLUSTER SHARDS, sorted, without offsets.
 pub fn shards(names: &Names, value: &Value) -> String {
-    let mut shards = parse_shards(value).unwrap_or_else(|e| panic!("{e}"));
-    for n in shards.iter_mut().flat_map(|s| &mut s.nodes) {
-        n.replication_offset = 0;
+    let mut rows = Vec::new();
+    for shard in value.as_array().expect("a list of shards") {
+        let mut row = names.value(shard.field("slots").expect("slots"));
+        row.extend(shard.field("id").map(|id| names.value(id)));
+        for node in shard.field("nodes").and_then(Value::as_array).expect("nodes") {
+            for (name, value) in node.as_pairs().expect("a map") {
+                let value = if text(name) == "replication-offset" { &Value::Nil } else { value };
+                row += &format!(" {}={}", text(name), names.value(value));
+            }
+        }
+        rows.push(row);
     }
-    shards.sort_by(|a, b| (&a.slots, a.nodes.len()).cmp(&(&b.slots, b.nodes.len())));
-    names.plain(&format!("{shards:?}"))
+    rows.sort();
+    rows.join("\n")
 }
 
-/// Formats CLUSTER LINKS: direction and node.
+/// Formats CLUSTER LINKS: direction, node and events.
 pub fn links(names: &Names, value: &Value) -> String {
-    let links = parse_links(value).unwrap_or_else(|e| panic!("{e}"));
-    let mut rows: Vec<String> = links
-        .iter()
-        .map(|l| format!("{} {} {}", l.to, names.role(l.node.as_str()), l.events))
-        .collect();
+    let mut rows = Vec::new();
+    for link in value.as_array().expect("a list of links") {
+        for name in ["create-time", "send-buffer-allocated", "send-buffer-used"] {
+            link.field(name).and_then(Value::as_int).expect(name);
+        }
+        let shown = |name| names.value(link.field(name).expect(name));
+        rows.push(["direction", "node", "events"].map(shown).join(" "));
+    }
     rows.sort();
     rows.join("\n")
 }

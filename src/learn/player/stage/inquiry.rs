@@ -9,7 +9,8 @@ use engine::base::{Id, SimTime};
 use engine::redis::Addr;
 use engine::redis::tools::cli::connect_error;
 use engine::redis_output::{
-    NodeFlags, NodeLine, parse_check, parse_cli, parse_nodes, parse_shards, parse_slots,
+    NodeFlags, NodeLine, ServedRange, parse_check, parse_cli, parse_nodes, parse_shards,
+    parse_slots,
 };
 
 /// A line that the learner has typed, with its output.
@@ -199,41 +200,24 @@ impl Scene<'_> {
     /// Returns the slot map in a reply to CLUSTER NODES, SLOTS or SHARDS.
     pub(super) fn claims_in(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
         let mut claims = match inquiry.listing {
-            Some(ClusterListing::Slots) => self.claims_in_slots(inquiry)?,
-            Some(ClusterListing::Shards) => self.claims_in_shards(inquiry)?,
+            Some(ClusterListing::Slots) => {
+                self.claims_of(parse_slots(&parse_cli(inquiry.output())?)?)
+            }
+            Some(ClusterListing::Shards) => {
+                self.claims_of(parse_shards(&parse_cli(inquiry.output())?)?)
+            }
             Some(ClusterListing::Nodes) | None => self.claims_in_nodes(inquiry)?,
         };
         claims.sort_by_key(|claim| (claim.first, claim.last));
         Some(claims)
     }
 
-    fn claims_in_slots(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
+    fn claims_of(&self, ranges: Vec<ServedRange>) -> Vec<RepliedClaim> {
         let mut claims = Vec::new();
-        for row in parse_slots(&parse_cli(inquiry.output())?).ok()? {
-            let master = row.nodes.first()?;
-            let owner = self.node_at(&format!("{}:{}", master.endpoint.as_ref()?, master.port));
-            claims.push(RepliedClaim {
-                first: row.first,
-                last: row.last,
-                owner,
-                has_failed: false,
-            });
+        for ServedRange { first, last, master, has_failed } in ranges {
+            claims.push(RepliedClaim { first, last, owner: self.node_at(&master), has_failed });
         }
-        Some(claims)
-    }
-
-    fn claims_in_shards(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
-        let mut claims = Vec::new();
-        for shard in parse_shards(&parse_cli(inquiry.output())?).ok()? {
-            let masters = shard.nodes.iter().filter(|node| node.is_master);
-            let master = masters.min_by_key(|node| node.health == "fail")?;
-            let owner = self.node_at(&format!("{}:{}", master.ip, master.port?));
-            let has_failed = master.health == "fail";
-            for &(first, last) in &shard.slots {
-                claims.push(RepliedClaim { first, last, owner, has_failed });
-            }
-        }
-        Some(claims)
+        claims
     }
 
     fn claims_in_nodes(&self, inquiry: &Inquiry) -> Option<Vec<RepliedClaim>> {
