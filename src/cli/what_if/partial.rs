@@ -10,7 +10,7 @@ use super::json::version_name;
 use super::present::{CurrentState, PresentJson, names_several_masters};
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::evidence::{Gap, Reading};
+use crate::operate::what_if::evidence::Reading;
 use crate::operate::what_if::sentinels::is_sentinel;
 use crate::operate::what_if::trouble::clues;
 use crate::support::report::Tone;
@@ -68,7 +68,7 @@ pub(super) fn report_clues(args: &WhatIfArgs, name: &str, text: &str, error: Err
 }
 
 /// Ends the report on a text that shows trouble, but not a whole deployment.
-/// `error` says what it lacks, and is returned if there is no trouble but an unreadable value.
+/// `error` says what it lacks, and is returned if there is no trouble.
 pub(super) fn report_without_layout(
     args: &WhatIfArgs,
     reading: &Reading<'_>,
@@ -78,14 +78,12 @@ pub(super) fn report_without_layout(
     let Reading { name, text, evidence, .. } = reading;
     present.lacks_master = true;
     let Some(trouble) = &present.trouble else {
-        if evidence.witnesses.iter().any(names_several_masters) {
+        let lacks_only_a_value = present.has_bad_value() && present.calm.shows_deployment();
+        if lacks_only_a_value || evidence.witnesses.iter().any(names_several_masters) {
             return Err(error);
         }
         return Err(report_clues(args, name, text, error));
     };
-    if matches!(evidence.gap, Some(Gap::BadValue(..))) && trouble.facts().len() == 1 {
-        return Err(error);
-    }
     let has_sentinels = is_sentinel(text);
     if args.format == Format::Json {
         let report = args.format.lang().scope(|| PartialReportJson {

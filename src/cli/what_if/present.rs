@@ -30,7 +30,7 @@ use engine::world::plan::NodeSpec;
 pub(super) struct CurrentState {
     pub trouble: Option<Box<Trouble>>,
     /// Empty if there is trouble.
-    calm: Calm,
+    pub calm: Calm,
     /// `None` if all processes have been asked.
     question: Option<FollowUp>,
     /// Sentences about mixes of versions, unless the report on the trouble has them.
@@ -159,9 +159,12 @@ impl CurrentState {
         abbreviated_names(&Vec::from_iter(versions.into_iter().map(Version::name)))
     }
 
-    /// Returns whether nothing is known to be wrong, so that the deployment may be rearranged.
+    /// Returns whether nothing is wrong or unreadable, so that the deployment may be rearranged.
     pub fn is_healthy(&self) -> bool {
-        self.trouble.is_none() && !self.lacks_master && self.denial.is_none()
+        self.trouble.is_none()
+            && !self.lacks_master
+            && self.denial.is_none()
+            && !self.has_bad_value()
     }
 
     /// Returns whether the trouble is so serious that further failures hardly matter.
@@ -175,6 +178,10 @@ impl CurrentState {
 
     pub fn has_trouble(&self) -> bool {
         self.trouble.is_some()
+    }
+
+    pub fn has_bad_value(&self) -> bool {
+        self.unchecked.bad_value.is_some()
     }
 
     /// Names the processes whose timeouts are only assumed, if there are any.
@@ -203,9 +210,10 @@ impl CurrentState {
         wipes.map(|restart| restart.master.as_str()).collect()
     }
 
-    /// Returns how to ask the other processes, unless the report on the trouble says so.
+    /// Returns how to ask the other processes, unless the report on the trouble says so. With a
+    /// value that cannot be read, they may all have been asked.
     pub fn open_question(&self) -> Option<&FollowUp> {
-        if self.has_trouble() { None } else { self.question.as_ref() }
+        if self.has_trouble() || self.has_bad_value() { None } else { self.question.as_ref() }
     }
 
     pub fn json(&self) -> PresentJson<'_> {

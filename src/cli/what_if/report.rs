@@ -141,6 +141,14 @@ impl SurveySummary<'_> {
                     row.title()
                 ),
             );
+        } else if self.present.has_bad_value() {
+            report.answer(
+                Tone::Warning,
+                tr!(
+                    "A value cannot be read, so it is not known what the {subject} would survive.",
+                    "有一个值无法读取，所以不知道{subject}能承受哪些故障。"
+                ),
+            );
         } else {
             let is_clear = self.present.is_conclusive() && !self.present.has_trouble();
             report.answer(if is_clear { Tone::Good } else { Tone::Plain }, self.survival());

@@ -1,6 +1,6 @@
 //! What could make a failure fatal, but is not shown by the input. No gate passes on it.
 
-use crate::operate::what_if::evidence::{Evidence, Hindrance, Role, Witness};
+use crate::operate::what_if::evidence::{Evidence, Gap, Hindrance, Role, Witness};
 use crate::operate::what_if::promotion::{HinderedServer, Promotions, ask_live};
 use crate::operate::what_if::sentinels::Watch;
 use engine::base::tr;
@@ -12,6 +12,8 @@ pub(super) struct Unchecked {
     masters_save: bool,
     /// Whether no server has sent its INFO, so that the question is only about the layout.
     is_layout: bool,
+    /// The first value that cannot be read.
+    pub bad_value: Option<Gap>,
     source: Source,
     promotion: Option<HinderedServer>,
 }
@@ -40,13 +42,14 @@ impl Unchecked {
     pub fn of_replies(evidence: &Evidence) -> Unchecked {
         let saves = |master: &&Witness| {
             master.fields.flag("aof_enabled") == Some(true)
-                || master.fields.text("save").is_some_and(|it| it.starts_with(char::is_numeric))
+                || master.fields.flag("save") == Some(true)
         };
         let is_master = |witness: &&Witness| witness.fields.role() == Some(Role::Master);
         let masters = Vec::from_iter(evidence.witnesses.iter().filter(is_master));
         Unchecked {
             masters_save: !masters.is_empty() && masters.iter().all(saves),
             is_layout: evidence.witnesses.iter().all(|witness| witness.fields.role().is_none()),
+            bad_value: Gap::first_bad_value(&evidence.witnesses),
             ..Unchecked::default()
         }
     }
@@ -77,6 +80,9 @@ impl Unchecked {
 
     /// Returns why no gate can pass.
     pub fn reason(&self, has_tried_restarts: bool, has_asked_all: bool) -> Option<String> {
+        if let Some(value) = &self.bad_value {
+            return Some(value.describe());
+        }
         if self.is_layout || has_tried_restarts || has_asked_all && self.masters_save {
             return self.promotion.as_ref().map(HinderedServer::doubt);
         }

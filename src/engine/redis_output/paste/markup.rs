@@ -49,10 +49,12 @@ pub(super) fn unfence(lines: &mut [Line<'_>]) {
 
 /// Returns whether the line has a code fence, followed by at most the name of a language.
 fn is_fence(line: &str) -> bool {
-    let language = ["```", "~~~"].iter().find_map(|fence| line.trim().strip_prefix(fence));
-    language.map(without_note).is_some_and(|name| {
-        !name.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
-    })
+    let line = line.trim();
+    if !line.starts_with("```") && !line.starts_with("~~~") {
+        return false;
+    }
+    let language = without_note(line)["```".len()..].trim();
+    !language.contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
 }
 
 /// Removes the single backticks that people put around several lines, in place of a code fence.

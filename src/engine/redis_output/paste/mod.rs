@@ -41,6 +41,7 @@ pub use kind::{Kind, kind, kind_of_line, wrong_kind};
 pub use kubernetes::KubernetesFile;
 pub use node_errors::errors_without_nodes;
 pub use nodes::{View, Views, has_nodes, join_lines, nodes};
+pub use notes::PUNCTUATION;
 pub use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub use transcript::{CliLogin, Exchange, Question, Transcript, parse_question};

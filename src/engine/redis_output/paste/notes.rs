@@ -8,7 +8,10 @@ use super::table::find_row;
 use super::{Line, plain};
 use crate::base::lookalike::ascii;
 use crate::params::any_directive;
+use crate::slot::SLOTS;
 
+/// What may stand between a value and a note in plain words.
+pub const PUNCTUATION: [char; 5] = [',', ';', '.', '!', '?'];
 /// Marks that no value contains. Symbols outside ASCII are such marks too.
 const ARROWS: [&str; 3] = ["<-", "<=", "<<"];
 /// Marks that may be part of a name, unless they follow a space.
@@ -26,19 +29,36 @@ const CONTEXT: usize = 200;
 
 pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
     let mut previous = String::new();
-    for line in lines.iter_mut().filter(|line| !line.is_removed) {
+    for index in 0..lines.len() {
+        let precedes_ip = lines.get(index + 1).is_some_and(|next| next.text.starts_with("ip "));
+        let line = &mut lines[index];
+        if line.is_removed {
+            continue;
+        }
         let text = line.text.trim_end();
-        let is_name = NAMES.contains(&previous.as_str()) || text.starts_with("dir /");
-        let start = match find_row(text) {
-            Some(row) => note_in_row(text, row),
-            None if previous.ends_with('\\') || !is_name && is_shell_noise(text) => {
-                note_in_command(text)
+        let name = match text.split_once(' ') {
+            _ if NAMES.contains(&previous.as_str()) => Some(text),
+            // With `-3 --raw`, a name follows its field on the same line.
+            Some(("name", name)) if precedes_ip => Some(name),
+            Some(("dir", name)) if name.starts_with('/') => Some(name),
+            Some(("dbfilename", name)) if name.contains(".rdb") => Some(name),
+            _ => None,
+        };
+        let is_empty_value = previous == "runid" || any_directive(&previous).is_some();
+        // `???` and `(hidden)` stand in for a value, which is not the same as an empty one.
+        let is_stand_in =
+            text.bytes().all(|b| b == b'?') || is_empty_value && text.starts_with('(');
+        let start = match (find_row(text), name) {
+            _ if is_stand_in => None,
+            (Some(row), _) => note_in_row(text, row),
+            (None, Some(name)) => {
+                marks(name, printed_part(name), true).next().map(|at| text.len() - name.len() + at)
             }
-            None => marks(text, printed_part(text), is_name).next(),
+            _ if previous.ends_with('\\') || is_shell_noise(text) => note_in_command(text),
+            _ => marks(text, printed_part(text), false).next(),
         };
         if let Some(start) = start {
             let kept = text[..start].trim_end();
-            let is_empty_value = previous == "runid" || any_directive(&previous).is_some();
             if kept.is_empty() && !is_empty_value {
                 line.leave_out();
                 continue;
@@ -82,18 +102,54 @@ fn note_in_row(line: &str, row: usize) -> Option<usize> {
     }
     let mark = marks(line, state, false).next();
     let words = &line[state..mark.unwrap_or(line.len())];
-    let mut starts = words.match_indices(' ').map(|(at, _)| at + 1);
-    let word = starts.find(|&at| !may_be_slots(words[at..].split(' ').next().unwrap_or_default()));
-    let start = word.map(|at| state + at).or(mark)?;
-    // A replica has only open slots, so other numbers after its state belong to the note.
-    let lacks_slots = line[row..state].contains("slave ") && !line[state..start].contains('[');
-    Some(if lacks_slots { state + "connected".len() } else { start })
+    let is_replica = line[row..].split_ascii_whitespace().nth(2)?.contains("slave");
+    let is_aligned = line[row..state].contains("  ") || line[row..state].contains('\t');
+    let end = state + end_of_slots(words, is_replica, is_aligned, mark.is_some());
+    (end < line.len()).then_some(end)
+}
+
+/// Returns the length of the link state and the slots with which `words` begin. Redis prints slots
+/// after single spaces, in ascending ranges that do not touch, and none for a replica. A number
+/// that breaks a rule is the start of a note, if there is one. Otherwise, the parser judges it.
+fn end_of_slots(words: &str, is_replica: bool, is_aligned: bool, has_mark: bool) -> usize {
+    let mut lowest = if is_replica { SLOTS } else { 0 };
+    let mut end = 0;
+    let mut before_odd_word = None;
+    for word in words.split_ascii_whitespace() {
+        let start = end + words[end..].find(word).unwrap_or(0);
+        let word = word.strip_suffix(PUNCTUATION).unwrap_or(word);
+        if end > 0 && !may_be_slots(word) {
+            return before_odd_word.unwrap_or(end);
+        }
+        if end > 0 && !word.starts_with('[') {
+            let gap = &words[end..start];
+            let is_apart = gap.starts_with(PUNCTUATION) || !is_aligned && gap != " ";
+            let range = slot_range(word).filter(|&(first, _)| first >= lowest);
+            // A master's first word is meant as its slots, unless it is a number that stands apart.
+            let is_first = lowest == 0 && (!is_apart || word.contains('-'));
+            if !is_first && (is_apart || range.is_none()) {
+                let before = *before_odd_word.get_or_insert(end);
+                if has_mark || is_apart && range.is_none() {
+                    return before;
+                }
+            }
+            lowest = range.map_or(SLOTS, |(_, last)| last + 2);
+        }
+        end = start + word.len();
+    }
+    end
+}
+
+fn slot_range(word: &str) -> Option<(u16, u16)> {
+    let (first, last) = word.split_once('-').unwrap_or((word, word));
+    let (first, last) = (first.parse().ok()?, last.parse().ok()?);
+    (first <= last && last < SLOTS).then_some((first, last))
 }
 
 /// Damaged slots must be reported too, so any word that has mostly digits counts.
 fn may_be_slots(word: &str) -> bool {
     let digits = word.bytes().filter(u8::is_ascii_digit).count();
-    matches!(word, "" | "[") || word.starts_with('[') && digits > 0 || 2 * digits > word.len()
+    word == "[" || word.starts_with('[') && digits > 0 || 2 * digits > word.len()
 }
 
 fn note_in_command(line: &str) -> Option<usize> {

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::PUNCTUATION;
 use crate::redis_output::{NodeFlags, NodeName};
 
 /// Length of a node id.
@@ -263,7 +264,8 @@ fn hash(word: &str) -> u64 {
 
 /// Returns whether a row has all the fields that precede the slots.
 fn has_all_fields(row: &str) -> bool {
-    row.split_ascii_whitespace().nth(LINK_STATE_FIELD).is_some_and(is_link_state)
+    let state = row.split_ascii_whitespace().nth(LINK_STATE_FIELD).unwrap_or_default();
+    is_link_state(state.trim_end_matches(PUNCTUATION))
 }
 
 pub(super) fn is_link_state(word: &str) -> bool {

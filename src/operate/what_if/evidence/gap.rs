@@ -1,10 +1,11 @@
 //! Finds signs that a text is not all that the processes have replied.
 
 use std::collections::BTreeSet;
+use std::iter;
 
 use super::records::records;
 use super::trouble::{TroubleLine, trouble};
-use super::{Address, Silence, Witness};
+use super::{Address, Fields, Silence, Witness};
 use crate::slot::SLOTS;
 use engine::base::{Bilingual, Error, tr};
 use engine::redis_output::paste::Exchange;
@@ -32,6 +33,14 @@ pub(crate) enum Gap {
 }
 
 impl Gap {
+    pub fn first_bad_value(witnesses: &[Witness]) -> Option<Gap> {
+        witnesses.iter().find_map(|witness| {
+            let name =
+                iter::once(&witness.fields).chain(&witness.records).find_map(Fields::unreadable)?;
+            Some(Gap::BadValue(name.into(), witness.address.clone()))
+        })
+    }
+
     /// Returns whether the nodes and their slots are not known.
     pub fn hides_nodes(&self) -> bool {
         matches!(self, Gap::PartialRow(_) | Gap::MissingRows(_) | Gap::NotJoined)
@@ -140,10 +149,8 @@ pub(super) fn in_replies(
     exchanges: &[Exchange<'_>],
     open_line: Option<usize>,
 ) -> Option<Gap> {
-    for witness in witnesses {
-        if let Some(name) = witness.unreadable_field() {
-            return Some(Gap::BadValue(name.into(), witness.address.clone()));
-        }
+    if let Some(value) = Gap::first_bad_value(witnesses) {
+        return Some(value);
     }
     if exchanges.last().is_some_and(waits_for_join) {
         return Some(Gap::NotJoined);

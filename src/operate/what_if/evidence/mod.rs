@@ -208,11 +208,6 @@ impl Witness {
         lines.filter_map(Fields::address).filter(|address| address.port > 0).collect()
     }
 
-    /// Returns the name of a field, of its own or in a record, whose value cannot be read.
-    pub fn unreadable_field(&self) -> Option<&str> {
-        self.fields.unreadable().or_else(|| self.records.iter().find_map(Fields::unreadable))
-    }
-
     /// Returns whether the process is a sentinel that does not monitor the master in question.
     pub fn lacks_the_master(&self) -> bool {
         matches!(&self.silence, Some(Silence::Error(error)) if error.contains("No such master"))

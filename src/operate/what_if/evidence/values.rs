@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use engine::params::{Config, Source, any_directive, directive};
+use engine::redis_output::paste::PUNCTUATION;
 use engine::redis_output::{Address, subfields};
 
 /// The fields of a reply, or of a sentinel's record, by name. A field that is missing or cannot be
@@ -64,7 +65,8 @@ const NUMBERS: &str = "maxmemory used_memory mem_not_counted_for_evict keys expi
     min_slaves_good_slaves slave_priority master_port master_last_io_seconds_ago \
     master_link_down_since_seconds slave-priority master-link-down-time s-down-time last-ping-sent \
     last-ping-reply last-ok-ping-reply config-epoch quorum num-slaves num-other-sentinels \
-    down-after-milliseconds failover-timeout parallel-syncs";
+    down-after-milliseconds failover-timeout parallel-syncs \
+    slave_repl_offset master_repl_offset";
 
 /// Returns the words for which a field is true, and those for which it is false.
 fn flag_words(name: &str) -> Option<(&'static [&'static str], &'static [&'static str])> {
@@ -86,18 +88,27 @@ fn flag_words(name: &str) -> Option<(&'static [&'static str], &'static [&'static
 }
 
 impl Field {
-    /// Words after a value of one word are a note. Further digits or fields make it unreadable.
+    /// Words after a value of one word are a note. Further fields make it unreadable, and so do
+    /// further digits after a single space, as in `1 000`.
     fn parse(name: &str, text: &str) -> Field {
         let mut words = text.split_ascii_whitespace();
         let (first, next) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
-        let has_more = first.parse::<u64>().is_ok() && next.parse::<u64>().is_ok()
+        let is_split_number = first.parse::<u64>().is_ok()
+            && next.parse::<u64>().is_ok()
+            && text.contains(&format!("{first} {next}"));
+        let has_more = is_split_number
             || next.starts_with(char::is_lowercase)
                 && next.trim_end_matches(':').contains([':', '=']);
-        let word = if has_more { text } else { first.trim_matches([',', ';', '!', '?', '*']) };
+        let word = match first.trim_matches('*').trim_end_matches(PUNCTUATION) {
+            _ if has_more => text,
+            "" => first,
+            word => word,
+        };
         let value = Value::parse(name, word);
         let text = match value {
             Some(Value::Text) if name == "name" || any_directive(name).is_some() => text,
-            None | Some(Value::Text) if !has_more => first,
+            // The name of a host may end with a dot.
+            None | Some(Value::Text) if next.is_empty() => first,
             _ => word,
         };
         Field { text: text.into(), value }
@@ -132,8 +143,12 @@ impl Value {
             ("status", "odown") => Value::RecordFlags(vec![RecordFlag::ObjectivelyDown]),
             ("state", "online") => Value::Flag(true),
             ("state", _) if word.contains('_') => Value::Flag(false),
-            ("role" | "role-reported", _) => return None,
-            ("save", _) if !word.is_empty() && !word.starts_with(char::is_numeric) => return None,
+            ("save", "") => Value::Flag(false),
+            ("save", _) if word.starts_with(char::is_numeric) => Value::Flag(true),
+            ("role" | "role-reported" | "save", _) => return None,
+            ("ip" | "master_host", _) if word.starts_with('?') => return None,
+            // A sentinel prints one `?` until it has asked the replica.
+            ("master-host", _) if word.starts_with("??") => return None,
             _ if let Ok(number) = word.parse() => Value::Number(number),
             _ if NUMBERS.split(' ').any(|number| number == name) => return None,
             _ if word.contains('=') => Value::Pairs(subfields(word).into_iter().collect()),
@@ -267,6 +282,7 @@ impl Fields {
     }
 
     fn address_in(&self, host: &str, port: &str) -> Option<Address> {
+        self.value(host)?;
         Address::parse(&format!("{}:{}", self.text(host)?, self.number(port)?))
     }
 }

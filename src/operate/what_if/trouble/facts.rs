@@ -15,8 +15,7 @@ pub(super) struct TroubleFacts {
     /// Those of the facts that need `-v`, because the table or a warning has their gist.
     pub details: Vec<String>,
     pub gate: Option<Gate>,
-    /// Whether an error or an unreadable value may hide that clients cannot write, or that no
-    /// failover would work.
+    /// Whether an error may hide that clients cannot write, or that no failover would work.
     pub has_errors: bool,
 }
 
@@ -35,8 +34,7 @@ impl TroubleFacts {
             if knows_all_data { deployment.conflicts_with_files() } else { Vec::new() };
         details.extend(deployment.absences());
         let errors = errors(deployment);
-        let has_bad_value = matches!(evidence.gap, Some(Gap::BadValue(..)));
-        let has_errors = !errors.is_empty() || has_bad_value;
+        let has_errors = !errors.is_empty();
 
         let (mut all, gate) = causes::of_masters(deployment);
         all.extend(errors);
@@ -55,8 +53,7 @@ impl TroubleFacts {
         all.extend(deployment.findings.caveats.iter().cloned());
 
         // Refused questions, and a gap in the text that hides no node, are not trouble themselves.
-        if all.is_empty() && !has_bad_value && !evidence.gap.as_ref().is_some_and(Gap::hides_nodes)
-        {
+        if all.is_empty() && !evidence.gap.as_ref().is_some_and(Gap::hides_nodes) {
             if verdict.standing().is_none_or(|standing| standing.is_writable()) {
                 return None;
             }

@@ -172,6 +172,10 @@ impl Calm {
         }
     }
 
+    pub fn shows_deployment(&self) -> bool {
+        self.deployment.is_some()
+    }
+
     /// Returns how to ask the processes that have not been asked. `None` if all have.
     pub fn question(&self) -> Option<FollowUp> {
         FollowUp::if_incomplete(self.deployment.as_ref()?)

@@ -183,11 +183,10 @@ fn lag(deployment: &Deployment, replica: usize) -> Option<String> {
 }
 
 pub(super) fn saves(node: &ObservedNode) -> Option<Saves> {
-    Some(match (node.fields.flag("aof_enabled")?, node.field("save")) {
+    Some(match (node.fields.flag("aof_enabled")?, node.fields.flag("save")) {
         (true, _) => Saves::Aof,
-        // `save ""` turns snapshots off.
-        (_, Some("")) => Saves::Nothing,
-        (_, Some(_)) => Saves::Rdb,
+        (_, Some(false)) => Saves::Nothing,
+        (_, Some(true)) => Saves::Rdb,
         (_, None) => Saves::NoAof,
     })
 }

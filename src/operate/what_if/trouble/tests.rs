@@ -46,6 +46,10 @@ const OTHER_STYLES: &[Style] = &[
     (" 注意 ", ""),
     ("，注意", ""),
 ];
+/// What may separate plain words from a value, or from a row of CLUSTER NODES.
+const PLAIN_SEPARATORS: &[&str] = &["  ", "\t", ", ", "; ", ". ", "! ", "? "];
+const PLAIN_REMARKS: &[&str] =
+    &["ok", "down before", "16 GB RAM", "2 days old", "128GB disk", "6000 keys", "10:15 restarted"];
 const REMARKS: &[&str] = &[
     "here",
     "why?",
@@ -110,17 +114,38 @@ fn verdict(text: &str) -> String {
     format!("{state}\n{layout}")
 }
 
+fn pick<T: Copy>(items: &[T], rng: &mut Rng) -> T {
+    items[rng.below(items.len() as u32) as usize]
+}
+
+/// Returns whether a line is a row of CLUSTER NODES, a field of INFO or a sentinel's raw value.
+fn takes_plain_words(previous: &str, line: &str) -> bool {
+    let is_field = line.split_once(':').is_some_and(|(name, value)| {
+        let is_name = name.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
+        is_name && !value.is_empty() && !value.contains(' ')
+    });
+    let is_value = ["ip", "port", "flags", "quorum", "slave-priority"].contains(&previous);
+    is_field || is_value || line.contains('@') && line.contains("connected")
+}
+
 /// Returns a note for two of three lines, and an empty text for the others.
 fn random_notes(text: &str, rng: &mut Rng) -> Vec<String> {
     let all_styles = [CLEAR_STYLES, OTHER_STYLES].concat();
     let mut notes = Vec::new();
-    let mut is_name = false;
+    let mut previous = "";
     for line in text.lines() {
-        let styles = if is_name || line.is_empty() { CLEAR_STYLES } else { &all_styles };
-        let (start, end) = styles[rng.below(styles.len() as u32) as usize];
-        let remark = REMARKS[rng.below(REMARKS.len() as u32) as usize];
-        notes.push(if rng.below(3) > 0 { format!("{start}{remark}{end}") } else { String::new() });
-        is_name = ["name", "dir", "dbfilename"].contains(&line);
+        let is_name =
+            ["name", "dir", "dbfilename"].contains(&previous) || line.starts_with("name ");
+        let (start, end) =
+            pick(if is_name || line.is_empty() { CLEAR_STYLES } else { &all_styles }, rng);
+        notes.push(match rng.below(3) {
+            0 => String::new(),
+            1 if takes_plain_words(previous, line) => {
+                format!("{}{}", pick(PLAIN_SEPARATORS, rng), pick(PLAIN_REMARKS, rng))
+            }
+            _ => format!("{start}{}{end}", pick(REMARKS, rng)),
+        });
+        previous = line;
     }
     notes
 }
@@ -164,6 +189,7 @@ fn an_unreadable_value_is_named_and_is_neither_good_nor_bad() {
         ("cluster_state", "okay"),
         ("aof_last_write_status", "error"),
         ("loading", "yes"),
+        ("master_host", "???"),
         ("role", "主"),
         ("master_link_status", ""),
         ("maxmemory", "1 000"),
@@ -172,10 +198,21 @@ fn an_unreadable_value_is_named_and_is_neither_good_nor_bad() {
     ] {
         let text = format!("{table}10.0.0.1:7000> info\n{name}:{value}\n");
         let reading = Reading::of("t", &text).expect("replies");
-        let Present::Troubled(trouble) = present(&reading) else { panic!("{name} is ignored") };
+        assert!(matches!(present(&reading), Present::Calm(_)), "{name} is taken for trouble");
         let fact = format!("the value of `{name}` from 10.0.0.1:7000 cannot be read");
-        assert_eq!(trouble.facts(), [fact]);
-        assert_eq!(trouble.verdict.refused, Some(0), "{name}");
-        assert!(trouble.is_urgent(), "{name} would pass a gate");
+        assert_eq!(reading.evidence.gap.map(|gap| gap.describe()), Some(fact));
+    }
+}
+
+#[test]
+fn a_group_may_have_a_chinese_name_in_both_raw_formats() {
+    for text in [
+        "name\n商店 # ours\nip\n10.0.0.1\nflags\nmaster\n",
+        "name 商店 # ours\nip 10.0.0.1\nflags master\n",
+    ] {
+        let text = format!("10.0.0.1:26379> sentinel masters\n{text}");
+        let evidence = Reading::of("t", &text).expect("replies").evidence;
+        let master = evidence.witnesses[0].records.iter().next().expect("a record");
+        assert_eq!(master.text("name"), Some("商店"));
     }
 }
