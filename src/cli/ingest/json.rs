@@ -109,20 +109,21 @@ pub(super) fn of(analysis: &Analysis) -> AnalysisJson<'_> {
 fn incident_json(incident: &Incident) -> IncidentJson<'_> {
     let recap = &incident.recap;
     let (first, last) = incident.span();
+    let master = incident.addressed_master.as_ref().unwrap_or(&recap.master);
     IncidentJson {
         advice: &incident.advice,
         evidence: incident.sign.map(sign_name),
         from: format_timestamp(first),
         leader: recap.leader.as_deref(),
         manual: recap.milestones.is_manual,
-        master: incident.is_master_known.then_some(&recap.master),
+        master: incident.is_master_known.then_some(master),
         option: incident.option.map(FailoverOption::word),
         outage_ms: incident.length().map(ms),
         phases: recap.milestones.outage_phases().into_iter().map(phase_json).collect(),
         remarks: &incident.remarks,
         to: format_timestamp(last),
         votes: recap.votes,
-        winner: recap.successor.as_deref(),
+        winner: incident.addressed_successor.as_deref().or(recap.successor.as_deref()),
     }
 }
 

@@ -144,6 +144,7 @@ impl Handover {
         incident.remarks.extend(self.kind.remark(name));
         if let HandoverKind::Failover(target) = self.kind {
             incident.recap.successor = Some(servers.name_at(&target.address).into());
+            incident.addressed_successor = Some(target.address);
         }
         incident
     }

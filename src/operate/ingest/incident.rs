@@ -18,6 +18,9 @@ pub struct Incident {
     pub is_master_known: bool,
     /// A heading for an outage that is not the failure of one master.
     pub title: Option<String>,
+    /// The master and its successor by their addresses, where `recap` names them after their logs.
+    pub addressed_master: Option<String>,
+    pub addressed_successor: Option<String>,
     /// The evidence for the beginning.
     pub sign: Option<Sign>,
     /// In a cluster, when the master must have been down already, to be marked FAIL when it was.

@@ -163,15 +163,7 @@ fn cluster_failovers(world: &World) -> Vec<Failover> {
     all
 }
 
-/// Replaces the addresses of servers with their names.
-fn named(text: &str, world: &World) -> String {
-    let mut text = text.to_string();
-    for node in &world.plan.nodes {
-        text = text.replace(&format!("{}:{}", node.ip, node.conf.port), &node.name);
-    }
-    text
-}
-
+/// Like [`cluster_failovers`], with addresses instead of names.
 fn sentinel_failovers(world: &World) -> Vec<Failover> {
     let mut events = Vec::new();
     for event in &world.trace.events {
@@ -191,8 +183,8 @@ fn sentinel_failovers(world: &World) -> Vec<Failover> {
         let voters = BTreeSet::from_iter(same_votes.map(|(host, _)| host));
         let votes = count_if_several(voters.len());
         let old = format!("{} ({}:{})", about.group, about.master.ip, about.master.port);
-        let winner = named(&format!("{}:{}", about.at.ip, about.at.port), world);
-        all.push(Failover { master: Some(named(&old, world)), winner, votes, option: None });
+        let winner = format!("{}:{}", about.at.ip, about.at.port);
+        all.push(Failover { master: Some(old), winner, votes, option: None });
     }
     all
 }
@@ -228,18 +220,13 @@ fn is_writable(world: &mut World) -> Option<bool> {
     Some(true)
 }
 
-/// Returns the failovers in `ingest`'s answer, with a name wherever it has an address.
-fn found(answer: &Value, world: &World) -> Vec<Failover> {
+/// Returns the failovers in `ingest`'s answer. Of `ADDRESS (NAME)`, it keeps the address.
+fn found(answer: &Value) -> Vec<Failover> {
     let mut all = Vec::new();
     for outage in answer["outages"].as_array().expect("outages") {
         if let Some(winner) = outage["winner"].as_str() {
-            let winner = named(winner.split(" (").next().expect("a first part"), world);
-            let master = outage["master"].as_str().map(|master| named(master, world));
-            all.push(Failover {
-                master,
-                winner,
-                ..Failover::deserialize(outage).expect("a failover")
-            });
+            let winner = winner.split(" (").next().expect("a first part").to_string();
+            all.push(Failover { winner, ..Failover::deserialize(outage).expect("a failover") });
         }
     }
     all
@@ -273,7 +260,7 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
                 cluster_failovers(&world)
             };
             failovers += real.len();
-            let mut found = found(&answer, &world);
+            let mut found = found(&answer);
             real.sort();
             found.sort();
             let said = if is_settled { answer["verdict"]["writable"].as_bool() } else { None };

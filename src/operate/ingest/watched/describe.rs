@@ -17,7 +17,7 @@ impl GroupOutage {
         let recap = Recap {
             master: self.master.label(servers),
             milestones: self.milestones,
-            successor: self.successor(servers),
+            successor: self.successor(servers, |address| servers.name_at(address).into()),
             first_to_suspect: self.first_to_suspect.map(name),
             leader: self.leader.map(name),
             agreeing: self.agreeing,
@@ -27,6 +27,8 @@ impl GroupOutage {
         Incident {
             recap,
             is_master_known: true,
+            addressed_master: Some(self.master.addressed()),
+            addressed_successor: self.successor(servers, str::to_string),
             title: self.title(servers),
             sign: self.sign,
             ended: self.ended(),
@@ -36,13 +38,16 @@ impl GroupOutage {
         }
     }
 
-    fn successor(&self, servers: LoggedServers<'_>) -> Option<String> {
+    fn successor(
+        &self,
+        servers: LoggedServers<'_>,
+        name_at: impl Fn(&str) -> String,
+    ) -> Option<String> {
         let OutageOutcome::Replaced(new) = &self.outcome else { return None };
-        let name = servers.name_at(&new.address);
+        let name = name_at(&new.address);
         Some(match new.host.map(|host| servers.name(host)) {
-            // Only the time of its promotion ties this log to the address.
             Some(log) if log != name => format!("{name} ({log})"),
-            _ => name.into(),
+            _ => name,
         })
     }
 

@@ -123,9 +123,10 @@ impl SentinelReader<'_> {
         // Sentinels in TILT report nothing, so only the replicas show the loss.
         let address = view.announced_master();
         let since = self.first_lost_link(address).filter(|&at| at >= group.master_since)?;
-        let master = MonitoredMaster::new(name, address.into()).label(self.servers);
-        let incident = Incident::new(Some(master), Some((since, Sign::Link)));
-        Some(Incident { lasted_until: Some(end), ..incident })
+        let master = MonitoredMaster::new(name, address.into());
+        let incident = Incident::new(Some(master.label(self.servers)), Some((since, Sign::Link)));
+        let addressed_master = Some(master.addressed());
+        Some(Incident { lasted_until: Some(end), addressed_master, ..incident })
     }
 
     /// Returns when the first replica that is still without the master at `address` lost it.

@@ -31,6 +31,10 @@ impl MonitoredMaster {
         *self.group == *name || self.address == name
     }
 
+    pub fn addressed(&self) -> String {
+        format!("{} ({})", self.group, self.address)
+    }
+
     pub fn label(&self, servers: LoggedServers<'_>) -> String {
         format!("{} ({})", self.group, servers.name_at(&self.address))
     }
