@@ -1,6 +1,7 @@
 //! Drops the notes that people write at the ends of pasted lines, such as `# fine` or `←这里`.
 
 use std::borrow::Cow;
+use std::ops::RangeInclusive;
 
 use super::kind::{INFO_SECTIONS, Kind, kind_of_line};
 use super::shell::{is_number, is_shell_noise, strip_prompt};
@@ -18,6 +19,8 @@ const ARROWS: [&str; 3] = ["<-", "<=", "<<"];
 const MARKS: [&str; 6] = ["#", "//", "/*", "(", "!!", "??"];
 /// Marks that only count between a value and a space.
 const SEPARATORS: [&str; 9] = ["-", "->", "=>", "==>", ";", "<", "!", "**", "***"];
+/// Other letters outside ASCII begin no note, because they may be part of a name.
+const CHINESE: RangeInclusive<char> = '\u{3400}'..='\u{9fff}';
 /// The fields whose values are names that people choose.
 const NAMES: [&str; 3] = ["name", "dir", "dbfilename"];
 /// What redis-cli prints in parentheses at the start of an item.
@@ -198,7 +201,7 @@ fn is_mark(before: &str, rest: &str, is_name: bool) -> bool {
     let word = rest.split_once(' ').map_or("", |(word, _)| word);
     let starts_with = |marks: &[&str]| marks.iter().any(|mark| rest.starts_with(mark));
     let is_symbol = |c: char| !c.is_ascii() && !c.is_alphanumeric() && c != '…';
-    let is_chinese = |c: char| !c.is_ascii() && c.is_alphabetic();
+    let is_chinese = |c: char| CHINESE.contains(&c);
     if starts_with(&ARROWS) || rest.starts_with(is_symbol) {
         true
     } else if value.ends_with(':') || value == "replicates" {
