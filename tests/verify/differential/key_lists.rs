@@ -31,6 +31,10 @@ fn the_recipe_of_the_book_calls_an_even_cluster_even() {
             assert!(started.elapsed() < PATIENCE, "the cluster stays down");
         }
     }
+    // Until gossip says otherwise, a new replica looks like a master without slots.
+    while servers.ask(0, &["CLUSTER", "NODES"]).to_string().matches("slave").count() < 3 {
+        assert!(started.elapsed() < PATIENCE, "the replicas stay unknown");
+    }
     // Each master takes its own keys, and redirects the others.
     for &port in &ports[..3] {
         run("seq -f 'SET user:%.0f 1' 30000 | redis-cli -p PORT --pipe", port);
