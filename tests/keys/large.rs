@@ -102,7 +102,7 @@ fn rejects_an_unwritable_picture_before_reading_keys() {
 }
 
 /// The longest possible key, and one byte more. It consists of zeros, which is fast enough without
-/// optimisation.
+/// optimisation, and needs `--raw`.
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn accepts_keys_of_up_to_512_megabytes() {
@@ -113,11 +113,11 @@ fn accepts_keys_of_up_to_512_megabytes() {
     let file = std::fs::OpenOptions::new().write(true).open(&path).unwrap();
     file.set_len(512 << 20).unwrap();
     let name = path.to_str().unwrap();
-    let out = run(&["--keys", name]);
+    let out = run(&["--keys", name, "--raw"]);
     assert_eq!(out.status.code(), Some(0), "{}", errors(&out));
     assert!(text(&out).contains("\n1 key, 536,870,912 bytes\n"), "{}", text(&out));
     file.set_len((512 << 20) + 1).unwrap();
-    let out = run(&["--keys", name]);
+    let out = run(&["--keys", name, "--raw"]);
     assert_eq!(out.status.code(), Some(2));
     assert!(errors(&out).contains("the limit of Redis"));
 }
