@@ -174,8 +174,8 @@ pub(super) fn add_several(
         let longest = incidents.iter().max_by_key(|incident| duration(incident));
         let is_full = !analysis.verdict.problems.is_empty()
             || incidents.iter().any(|incident| incident.companions.is_some());
-        let chosen = unresolved.last().copied().or(longest);
-        let chosen = chosen.filter(|_| room == Room::Enough || !is_full);
+        let has_room = room == Room::Enough || !is_full;
+        let chosen = if has_room { unresolved.last().copied().or(longest) } else { None };
         add_list(report, incidents, chosen);
         described = Vec::from_iter(chosen);
     }

@@ -57,7 +57,9 @@ fn unready_error(name: &str, w: &World) -> Error {
             "in {name}, {masters} are masters at the same time, and accept writes for the same keys",
             "在 {name} 中，{masters} 同时是主节点，都在接受同一批键的写入"
         )
-    } else if let Some(reason) = waits_for(w).first().filter(|_| w.formed_at.is_none()) {
+    } else if w.formed_at.is_none()
+        && let Some(reason) = waits_for(w).first()
+    {
         error!(
             "the deployment in {name} does not form, so it cannot fail over: {reason}",
             "{name} 中的部署无法建立，因此不能进行故障转移：{reason}"

@@ -49,7 +49,10 @@ impl Login {
                 _ => password = rule.strip_prefix('>').or(password),
             }
         }
-        Some(Login { user, password: password.filter(|_| is_enabled)?.into() })
+        if !is_enabled {
+            return None;
+        }
+        Some(Login { user, password: password?.into() })
     }
 
     pub fn is_anonymous(&self) -> bool {

@@ -29,8 +29,11 @@ impl<'a> Addressing<'a> {
                 || addressing.announces_loopback(process)
                 || !restrictions(process).is_empty()
         });
+        if !depends_on_them {
+            return addressing;
+        }
         let mut machines = Vec::new();
-        for process in deployment.processes().filter(|_| depends_on_them) {
+        for process in deployment.processes() {
             // Even on the host's network, a connection to its IP address is not one to loopback.
             let machine =
                 if deployment.leaves_loopback { &process.host } else { process.namespace() };

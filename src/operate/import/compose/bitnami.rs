@@ -132,7 +132,10 @@ impl Container<'_> {
         self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
         let is_checked = self.entrypoint.is_empty() && self.service.missing.is_empty();
         let lacks_password = self.given(&["PASSWORD"]).is_none() && !self.allows_empty_password();
-        if let Some(server) = self.servers.last_mut().filter(|_| is_checked && lacks_password) {
+        if is_checked
+            && lacks_password
+            && let Some(server) = self.servers.last_mut()
+        {
             server.refusals.push(tr!(
                 "Bitnami's image needs REDIS_PASSWORD (or VALKEY_PASSWORD), or else \
                  ALLOW_EMPTY_PASSWORD=yes.",

@@ -117,7 +117,7 @@ impl ServerCopy<'_> {
     pub fn plain_port(&self) -> Option<u16> {
         let has_tls = self.server.value("tls-port").is_some()
             || self.container.setting(&["TLS_ENABLED", "SENTINEL_TLS_ENABLED"]).is_some();
-        self.port.filter(|_| !has_tls && self.is_certain())
+        if has_tls || !self.is_certain() { None } else { self.port }
     }
 
     /// Returns whether all of its configuration has been read.

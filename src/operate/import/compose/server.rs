@@ -259,7 +259,7 @@ impl Container<'_> {
     /// Adds the users of `aclfile` as `user` lines.
     fn add_acl_file(&mut self, server: &mut ServerConfig) {
         let Some(path) = server.word("aclfile").filter(|path| !path.is_empty()) else { return };
-        let dir = server.word("dir").filter(|_| !path.starts_with('/'));
+        let dir = if path.starts_with('/') { None } else { server.word("dir") };
         let text = self.read_required(&dir.map_or(path.into(), |dir| format!("{dir}/{path}")));
         if server.line(USER).is_some() {
             server.refusals.push(tr!(

@@ -57,8 +57,10 @@ fn written_files(process: &ServerCopy<'_>) -> Vec<(FileRole, PathBuf)> {
     }
     if server.is_sentinel {
         // Bitnami's image works on a copy.
-        let file = server.file.iter().filter(|_| !image.writes_sentinel_conf());
-        return file.map(|path| (FileRole::State, path.into())).collect();
+        if image.writes_sentinel_conf() {
+            return Vec::new();
+        }
+        return server.file.iter().map(|path| (FileRole::State, path.into())).collect();
     }
     let defaults = Config::default();
     let value = |name: &str| match server.word(name) {
