@@ -34,11 +34,10 @@ pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
     let mut previous = String::new();
     for index in 0..lines.len() {
         let precedes_ip = lines.get(index + 1).is_some_and(|next| next.text.starts_with("ip "));
-        let line = &mut lines[index];
-        if line.is_removed {
+        if lines[index].is_removed {
             continue;
         }
-        let text = line.text.trim_end();
+        let text = lines[index].text.trim_end();
         let name = match text.split_once(' ') {
             _ if NAMES.contains(&previous.as_str()) => Some(text),
             // With `-3 --raw`, a name follows its field on the same line.
@@ -53,7 +52,7 @@ pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
             text.bytes().all(|b| b == b'?') || is_empty_value && text.starts_with('(');
         let start = match (find_row(text), name) {
             _ if is_stand_in => None,
-            (Some(row), _) => note_in_row(text, row),
+            (Some(row), _) => note_in_row(text, row).map(|at| with_foreign_slot(lines, text, at)),
             (None, Some(name)) => {
                 marks(name, printed_part(name), true).next().map(|at| text.len() - name.len() + at)
             }
@@ -63,13 +62,13 @@ pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
         if let Some(start) = start {
             let kept = text[..start].trim_end();
             if kept.is_empty() && !is_empty_value {
-                line.leave_out();
+                lines[index].leave_out();
                 continue;
             }
             // A note in Chinese has kept the full-width characters of its word from being replaced.
-            line.text = Cow::Owned(plain(kept.into()).into_owned());
+            lines[index].text = Cow::Owned(plain(kept.into()).into_owned());
         }
-        previous = line.text.trim().into();
+        previous = lines[index].text.trim().into();
     }
 }
 
@@ -109,6 +108,28 @@ fn note_in_row(line: &str, row: usize) -> Option<usize> {
     let is_aligned = line[row..state].contains("  ") || line[row..state].contains('\t');
     let end = state + end_of_slots(words, is_replica, is_aligned, mark.is_some());
     (end < line.len()).then_some(end)
+}
+
+/// In `0-5460 8000 keys`, the number belongs to the note if another node has that slot. Takes the
+/// start of the note's words, and returns that of the whole note.
+fn with_foreign_slot(lines: &[Line<'_>], line: &str, start: usize) -> usize {
+    let (before, last) = line[..start].rsplit_once(' ').unwrap_or_default();
+    let precedes_word =
+        line[start..].strip_prefix(' ').is_some_and(|it| it.starts_with(char::is_alphanumeric));
+    let (Ok(slot), true) = (last.parse(), precedes_word) else { return start };
+    let id = |line: &str| Some(line[find_row(line)?..].split(' ').next()?.to_string());
+    let tables = lines.iter().filter(|other| id(&other.text) == id(line)).count();
+    let owners = lines.iter().filter(|other| lists_slot(&other.text, slot)).count();
+    if owners > tables { before.len() } else { start }
+}
+
+fn lists_slot(row: &str, slot: u16) -> bool {
+    let (_, slots) = row.split_once("connected").unwrap_or_default();
+    let numbers = slots.split_ascii_whitespace().map(|word| {
+        word.split(|c: char| !c.is_ascii_digit() && c != '-').next().unwrap_or_default()
+    });
+    let mut ranges = numbers.map_while(|word| slot_range(word.trim_end_matches('-')));
+    ranges.any(|(first, last)| (first..=last).contains(&slot))
 }
 
 /// Returns the length of the link state and the slots with which `words` begin. Redis prints slots

@@ -182,6 +182,25 @@ fn notes_at_the_ends_of_lines_never_change_the_verdict() {
 }
 
 #[test]
+fn a_number_before_a_note_is_a_slot_unless_another_node_has_it() {
+    let table = |ends: [&str; 4]| {
+        let rows = ends.iter().enumerate().map(|(i, end)| {
+            let flags = if i == 0 { "myself,master" } else { "master" };
+            format!("{i:040} 10.0.0.{i}:7000@17000 {flags} - 0 0 {i} connected{end}\n")
+        });
+        verdict(&String::from_iter(rows))
+    };
+    assert_eq!(
+        table([" 0-5460 8000 keys", " 5461-10922 12000 keys", " 10923-16383 9 GB", " 0 keys"]),
+        table([" 0-5460", " 5461-10922", " 10923-16383", ""])
+    );
+    assert_eq!(
+        table([" 0-5460 8000 moved here", " 5461-7999 8001-10922", " 10923-16382", " 16383 hot"]),
+        table([" 0-5460 8000", " 5461-7999 8001-10922", " 10923-16382", " 16383"])
+    );
+}
+
+#[test]
 fn an_unreadable_value_is_named_and_is_neither_good_nor_bad() {
     let table = std::fs::read_to_string(fixtures().join("inputs/what-if/nodes-with-prompt.txt"));
     let table = table.expect("a text");
