@@ -6,13 +6,17 @@
 use std::io::{BufRead, BufReader, Read};
 
 use super::source::{KeyList, SampleExtent};
-use super::{BUFFER_BYTES, InputError, KeyCounts, MAX_KEY_BYTES, Reading, check_length};
+use super::{
+    BUFFER_BYTES, InputError, KeyCounts, MAX_KEY_BYTES, Reading, check_length, wrong_file,
+};
 use crate::slot::{SLOTS, key_slot};
 use engine::base::tr;
 use engine::redis_output::{Form, Token, Tokens};
 
 /// The number of keys that SCAN visits for a page by default.
 const DEFAULT_COUNT: usize = 10;
+/// With more keys that look like cursors, some of them probably also stand where a cursor could.
+const MAX_RIVALS: u64 = 2;
 
 /// Reads a number as Redis prints it.
 pub fn number(text: &[u8]) -> Option<u64> {
@@ -221,32 +225,31 @@ pub fn count_pages(
     let delimiter = list.delimiter();
     let mut input = BufReader::with_capacity(BUFFER_BYTES, list.into_reader());
     let mut counted = reading.empty_counts();
-    let mut numeric_keys = 0_u64;
+    let mut rivals = 0_u64;
     let mut at = 0;
     let mut line = Vec::new();
     while input.by_ref().take(MAX_KEY_BYTES as u64 + 2).read_until(b'\n', &mut line)? > 0 {
         let key = delimiter.strip_cr(line.strip_suffix(b"\n").unwrap_or(&line));
         check_length(key.len(), at)?;
         if !pages.take(key) && !key.is_empty() {
-            numeric_keys += u64::from(number(key).is_some());
+            rivals += u64::from(number(key).is_some_and(|n| pages.fits_table(n)));
             counted.add_key(key);
         }
         at += line.len() as u64;
         line.clear();
+    }
+    if rivals > MAX_RIVALS && pages.count > 1 && !pages.is_by_slot {
+        return Err(wrong_file::refusal(tr!(
+            "these replies to SCAN have {rivals} keys that cannot be told from cursors: \
+             `redis-cli --scan` lists the keys alone",
+            "这些 SCAN 的响应中有 {rivals} 个键与游标无法区分：`redis-cli --scan` 只会列出键"
+        )));
     }
     counted.notes.push(tr!(
         "read as replies to SCAN, without their cursors ({}); --raw treats each line as a key",
         "按 SCAN 的响应读取，不含游标（{} 个）；--raw 会把每一行当作一个键",
         pages.count
     ));
-    if numeric_keys > 0 {
-        counted.notes.push(tr!(
-            "other numbers ({numeric_keys}) count as keys, but a pipe does not show which numbers \
-             are cursors; `redis-cli --scan` prints none",
-            "其余数字（{numeric_keys} 个）算作键，但管道输出无法表明哪些数字是游标；\
-             `redis-cli --scan` 不会输出游标"
-        ));
-    }
     Ok(counted)
 }
 
