@@ -13,7 +13,8 @@ use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
 use super::progress;
-use crate::analysis::{advice::obstacles, explain::waits_for};
+use crate::analysis::advice::obstacles;
+use crate::analysis::explain::{forms_in_part, waits_for};
 use crate::operate::import::compose;
 use crate::operate::what_if::{evidence::Evidence, sentinels::is_sentinel, trouble};
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
@@ -294,6 +295,12 @@ fn simulated_obstacle(draft: &Draft) -> Option<String> {
     let world = progress::form(&scenario);
     if world.formed_at.is_none() {
         let reason = waits_for(&world).into_iter().next()?;
+        if forms_in_part(&world) {
+            return Some(tr!(
+                "The deployment can fail over, but will form only in part: {reason}",
+                "部署可以完成故障转移，但只能组建一部分：{reason}"
+            ));
+        }
         return Some(tr!("The deployment will not form: {reason}", "部署将无法建立：{reason}"));
     }
     obstacles::of_first_master(&world).or_else(|| obstacles::of_settings(&world).pop())

@@ -6,18 +6,12 @@ use super::diagnosis::{Diagnosis, ProblemKind};
 use super::directory::Directory;
 use crate::analysis::explain::prospect::ProspectSearch;
 use crate::scenario::watched_replica_notes;
-use engine::base::{Id as _, Lang, tr};
-use engine::service::RunningAccount;
-use engine::trace::HostId;
+use engine::base::{Lang, tr};
 use engine::world::World;
 
 /// Kills n1 in a copy of the world, and says why it is not replaced, if it is not.
 pub(crate) fn of_first_master(w: &World) -> Option<String> {
-    let mut search = ProspectSearch::new(w.clone(), &[HostId::new(0)], RunningAccount::default());
-    while !search.is_done() {
-        search.advance(u64::MAX);
-    }
-    let obstacle = search.prospects.pop()?.obstacle?;
+    let obstacle = ProspectSearch::of_first_master(w.clone())?.obstacle?;
     let reason = obstacle.get(Lang::current());
     Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
 }

@@ -1,12 +1,15 @@
 //! Explains why a deployment does not form.
 
+use super::prospect::ProspectSearch;
 use crate::support::report::counted;
-use engine::base::{Address, Id, Lang, tr};
+use engine::base::{Address, Id, Lang, SimTime, tr};
 use engine::redis::{Addr, repl::LinkState, server::Server, tools::cli::Admin};
 use engine::redis::{sentinel::HELLO_CHANNEL, users::DEFAULT};
+use engine::rerun::readiness::masters;
+use engine::service::Service;
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, HostId, Names};
-use engine::world::{World, probe::ready::Shortfall};
+use engine::world::{FORMATION_LIMIT, World, probe::ready::Shortfall};
 
 struct SyncFailure<'a> {
     master: HostId,
@@ -28,7 +31,10 @@ pub fn waits_for(w: &World) -> Vec<String> {
     for &host in &expected {
         out.extend(unready_server(w, host));
     }
-    out.extend(w.sentinel_shortfalls().map(|(host, lack)| describe_sentinel(w, host, &lack)));
+    // A missing connection is the cause of whatever else the sentinels lack.
+    let mut shortfalls = Vec::from_iter(w.sentinel_shortfalls());
+    shortfalls.sort_by_key(|(_, lack)| !matches!(lack, Shortfall::Connection { .. }));
+    out.extend(shortfalls.iter().map(|(host, lack)| describe_sentinel(w, *host, lack)));
     let running = expected.iter().filter_map(|&host| w.server(host));
     let members = running.filter(|server| server.bus.is_some()).count();
     for (host, server) in w.servers() {
@@ -41,6 +47,20 @@ pub fn waits_for(w: &World) -> Vec<String> {
         ));
     }
     out
+}
+
+/// Returns whether a deployment that has failed to form would still survive the death of n1.
+pub fn forms_in_part(w: &World) -> bool {
+    if w.is_real() || w.now() < SimTime::ZERO + FORMATION_LIMIT {
+        return false;
+    }
+    let mut world = w.clone();
+    world.begin_plan();
+    if !masters(&Service::of(&world)).contains(&HostId(0)) {
+        return false;
+    }
+    let prospect = ProspectSearch::of_first_master(world);
+    prospect.is_some_and(|prospect| !prospect.readiness.is_fatal())
 }
 
 /// Says why the others cannot use the address that a node announces.

@@ -56,7 +56,7 @@ pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
 pub use anatomy::failovers;
 
-pub use formation::waits_for;
+pub use formation::{forms_in_part, waits_for};
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 pub use mechanism::Mechanism;
 pub(crate) use promotions::{RunningPromotions, promotions_by_command};

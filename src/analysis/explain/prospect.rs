@@ -54,6 +54,15 @@ impl ProspectSearch {
         ProspectSearch { world, account, waiting, current: None, prospects: Vec::new() }
     }
 
+    /// Finds the prospect of n1 at once.
+    pub fn of_first_master(world: World) -> Option<Prospect> {
+        let mut search = ProspectSearch::new(world, &[HostId(0)], RunningAccount::default());
+        while !search.is_done() {
+            search.advance(u64::MAX);
+        }
+        search.prospects.pop()
+    }
+
     pub fn is_done(&self) -> bool {
         self.current.is_none() && self.waiting.is_empty()
     }

@@ -21,7 +21,7 @@ use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
-use super::{lost_masters, waits_for};
+use super::{forms_in_part, lost_masters, waits_for};
 use crate::support::report::{Report, abbreviated_names, counted};
 use engine::base::{SimTime, tr};
 use engine::check::Book;
@@ -138,6 +138,12 @@ impl Summary {
 
     /// Says in a few short sentences who replaced whom, and what users suffered.
     pub fn verdict(&self, w: &World) -> String {
+        if self.unformed.is_some() && forms_in_part(w) {
+            return tr!(
+                "The deployment formed only in part. It would still fail over if n1 died.",
+                "部署只组建了一部分。n1 宕机时仍能完成故障转移。"
+            );
+        }
         if self.unformed.is_some() {
             return tr!("The deployment did not form.", "部署没有组建完成。");
         }

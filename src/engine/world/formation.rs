@@ -192,8 +192,8 @@ impl World {
         }
     }
 
-    /// Schedules the steps, and starts the clients.
-    fn begin_plan(&mut self) {
+    /// Schedules the steps, and starts the clients, whether or not the deployment is formed.
+    pub fn begin_plan(&mut self) {
         self.formed_at = Some(self.now);
         let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
         self.emit(NO_HOST, FactId::NONE, fact);

@@ -61,8 +61,8 @@ fn unready_error(name: &str, w: &World) -> Error {
         && let Some(reason) = waits_for(w).first()
     {
         error!(
-            "the deployment in {name} does not form, so it cannot fail over: {reason}",
-            "{name} 中的部署无法建立，因此不能进行故障转移：{reason}"
+            "the deployment in {name} does not form completely: {reason}",
+            "{name} 中的部署无法完整建立：{reason}"
         )
     } else {
         error!(

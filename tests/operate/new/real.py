@@ -2,9 +2,9 @@
 """Runs compose files with real servers, kills the first server, and looks for its successor.
 
 Each container gets its own files and its own network namespace, so this needs root but no Docker.
-A project whose folder is called `ok-...` must fail over, and any other must not. Exits with 1 if
-one does the opposite. Only what these projects use is understood, and Bitnami's scripts are
-replaced by the configuration that they write.
+A project whose folder is called `ok-...` or `part-...` must fail over, and any other must not.
+Exits with 1 if one does the opposite. Only what these projects use is understood, and Bitnami's
+scripts are replaced by the configuration that they write.
 """
 
 import argparse
@@ -259,14 +259,13 @@ class Project:
         # In a cluster, the key `b` belongs to the first master.
         if not wait_for(lambda: first.ask("set", "b", "1") == "OK", 10):
             return "the master refuses writes: " + first.ask("set", "b", "1")
-        if not wait_for(lambda: all(server.is_in_sync() for server in servers), 10):
-            return "a replica does not sync"
+        is_synced = wait_for(lambda: all(server.is_in_sync() for server in servers), 10)
         # Sentinels look for new replicas every ten seconds.
         time.sleep(11)
         replicas = [server for server in servers if not server.is_master()]
         first.container.process.kill()
         if not wait_for(lambda: any(it.ask("incr", "b") == "2" for it in replicas), 40):
-            return "no replica is promoted"
+            return "no replica is promoted" if is_synced else "a replica does not sync"
         return None
 
 
@@ -280,7 +279,7 @@ def main():
     if options.work:
         [source] = options.projects
         failure = Project(source, options.work, options.server).failure()
-        is_expected = (failure is None) == source.name.startswith("ok-")
+        is_expected = (failure is None) == source.name.startswith(("ok-", "part-"))
         print(f"{'' if is_expected else 'UNEXPECTED '}{source.name}: {failure or 'fails over'}")
         return 0 if is_expected else 1
 

@@ -1,5 +1,6 @@
 //! Compose files fail over here if and only if they do on real servers. `real.py` checks the names
-//! of the projects against those: only the ones called `ok-...` fail over.
+//! of the projects against those: only the ones called `ok-...` fail over, and despite their
+//! mistake those called `part-...`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,7 +12,7 @@ use crate::support::program::{Output, output, program};
 const PROJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/new/projects");
 
 /// The projects whose mistake is simulated, with words of its cause.
-const SIMULATED: [(&str, &str); 21] = [
+const SIMULATED: [(&str, &str); 23] = [
     ("acl-no-channels", "does not allow `subscribe __sentinel__:hello` to s1's user `watcher`"),
     ("aclfile-default-off", "wants another password (`sentinel auth-pass`)"),
     ("announce-loopback", "n2 announces 127.0.0.1"),
@@ -25,6 +26,8 @@ const SIMULATED: [(&str, &str); 21] = [
     ("monitor-loopback", "the loopback address of its own machine"),
     ("monitor-replica", "is a replica"),
     ("no-masterauth", "its masterauth is not the requirepass of n1"),
+    ("part-auth-pass", "s3 cannot reach n1, which wants another password"),
+    ("part-masterauth", "its masterauth is not the requirepass of n1"),
     ("protected-mode", "n1, which is in protected mode"),
     ("renamed-config", "not allow the sentinels to use CONFIG"),
     ("replica-password", "n2, which wants another password"),
@@ -36,7 +39,7 @@ const SIMULATED: [(&str, &str); 21] = [
 ];
 
 /// The projects that give no scenario, with words of the error.
-const REFUSED: [(&str, &str); 12] = [
+const REFUSED: [(&str, &str); 13] = [
     ("alias-in-other-network", "redis-replica connects to `primary`, but no service"),
     ("announced-port", "redis-replica, because it announces port 6380"),
     ("bitnami-replica-port", "redis-replica, because it announces port 6379"),
@@ -47,6 +50,7 @@ const REFUSED: [(&str, &str); 12] = [
     ("host-network-one-port", "both need port 26379"),
     ("misspelt-host", "use the name of the service, `redis-master`"),
     ("no-resolve-hostnames", "sentinel-3 would not start"),
+    ("part-own-vote", "sentinel-2 would count its own vote twice"),
     ("published-port", "redis-master listens on port 6379"),
     ("read-only-conf", "/etc/redis/sentinel.conf, which is read-only"),
 ];
@@ -91,7 +95,11 @@ fn every_command_names_a_simulated_mistake() {
             let answer = run_in(dir.path(), command);
             assert!(answer.text().contains(cause), "{project}: {command}: {}", answer.text());
             answer.lacks(&["n2 replaced", "would survive"]);
-            assert!(!command.starts_with("run") || answer.code == Some(1), "{project}");
+            if command.starts_with("run") {
+                assert_eq!(answer.code, Some(1), "{project}");
+                let fails_over = answer.text().contains("would still fail over");
+                assert_eq!(fails_over, project.starts_with("part-"), "{project}");
+            }
         }
     }
 }

@@ -13,6 +13,7 @@ pub(super) enum Defect {
     UnknownHost { from: String, host: String, likely: String },
     WrongPort { from: String, address: String, to: String, port: u16 },
     WrongAnnouncedPort { host: String, setting: &'static str, announced: u16, port: u16 },
+    TakesItselfForPeer { sentinel: String, peer: String, port: u16 },
     PortTaken { first: String, second: String, port: u16 },
     SharedFile { first: String, second: String, path: String },
     ReadOnlyFile { host: String, path: String },
@@ -55,6 +56,12 @@ impl Defect {
                 "nobody can reach {host}, because it announces port {announced} and listens on \
                  port {port}",
                 "谁都连不上 {host}，因为它通告的是端口 {announced}，监听的却是端口 {port}"
+            ),
+            Defect::TakesItselfForPeer { sentinel, peer, port } => error!(
+                "{peer} announces loopback port {port}, at which {sentinel} reaches itself. \
+                 {sentinel} would count its own vote twice, and could fail over alone",
+                "{peer} 通告的是回环地址的端口 {port}，{sentinel} 用它只会连到自己。\
+                 {sentinel} 会把自己的一票算两次，可能独自完成故障转移"
             ),
             Defect::PortTaken { first, second, port } => error!(
                 "{first} and {second} share their address through `network_mode`, and both need \
@@ -117,6 +124,9 @@ impl Defect {
                 "set `{setting}` to {port}, or announce the host's IP address with a published port",
                 "请把 `{setting}` 设为 {port}，或者同时通告宿主机的 IP 地址和发布的端口"
             ),
+            Defect::TakesItselfForPeer { .. } => {
+                text!("remove `sentinel announce-ip`", "请删除 `sentinel announce-ip`")
+            }
             Defect::PortTaken { .. } => {
                 text!("give each its own `port`", "请给它们设置不同的 `port`")
             }

@@ -133,6 +133,15 @@ pub(super) fn defects(deployment: &ComposeDeployment<'_>) -> Vec<Defect> {
     for to in deployment.processes().filter(|process| process.is_certain()) {
         let Some(announcement) = deployment.announcement(to) else { continue };
         let target = to.container.service;
+        if to.server.is_sentinel
+            && announcement.host.is_some_and(is_loopback)
+            && let Some(port) = announcement.port.or(to.port)
+            && let Some(from) =
+                callers.iter().find(|it| it.port == Some(port) && it.namespace() != to.namespace())
+        {
+            let (sentinel, peer) = (from.host.clone(), to.host.clone());
+            defects.push(Defect::TakesItselfForPeer { sentinel, peer, port });
+        }
         // Any other address may lead to a published port.
         if announcement.host.is_some_and(|host| !target.addresses.iter().any(|own| own == host)) {
             continue;
