@@ -2,11 +2,10 @@
 //! hints, then the solution, and can then go on. `exercise_card` has the words.
 
 use super::card::LessonInput;
+use super::judgement::{CheckResult, judge};
 use super::{LessonClock, LessonPath, LessonRun};
-use crate::scenario::console::steps;
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
-use crate::scenario::lesson::staging::Mistake;
 use engine::base::{Dur, SimTime};
 use engine::world::plan::{Action, Step};
 
@@ -42,18 +41,6 @@ pub(super) struct CheckedAnswer {
     pub repaired: Vec<usize>,
 }
 
-pub(super) struct CheckResult {
-    pub results: Vec<GoalResult>,
-    /// The goals without the learner's actions, if the learner has met them.
-    pub baseline: Vec<GoalResult>,
-    /// The index of the mistake that the learner has made.
-    pub mistake: Option<usize>,
-    /// Whether commands from before an earlier check are part of this one.
-    pub is_repeated: bool,
-    /// Where the learner was.
-    left_at: Dur,
-}
-
 /// What the learner can ask for while working. Enter goes through these in order.
 #[derive(Clone, Copy)]
 pub(super) enum ExerciseRequest {
@@ -61,16 +48,6 @@ pub(super) enum ExerciseRequest {
     Hint,
     Solution,
     GiveUp,
-}
-
-impl CheckResult {
-    fn is_unexplained_failure(&self) -> bool {
-        !all_met(&self.results) && self.mistake.is_none() && !self.is_harmful()
-    }
-
-    pub fn is_harmful(&self) -> bool {
-        self.results.iter().any(|goal| goal.is_about_harm && !goal.ok)
-    }
 }
 
 impl LessonPath {
@@ -207,7 +184,8 @@ impl LessonPath {
     fn check_exercise(&mut self, attempt: ExerciseAttempt<'_>) {
         let end = self.assignment.exercise.end.max(attempt.now);
         let answer = self.assignment.steps_of(attempt.actions);
-        let outcome = self.judge(&answer, attempt, end);
+        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
+        let outcome = judge(&self.assignment, attempt, earlier);
         let has_passed = all_met(&outcome.results);
         self.exercise.repaired = repaired_faults(&outcome.results);
         if has_passed || !self.exercise.has_passed {
@@ -222,39 +200,5 @@ impl LessonPath {
         self.exercise.checked = Some(attempt.actions.to_vec());
         self.exercise.outcome = Some(outcome);
         self.clock = LessonClock { run: self.clock.run, from: attempt.now, to: end };
-    }
-
-    fn judge(&self, answer: &[Step], attempt: ExerciseAttempt<'_>, end: Dur) -> CheckResult {
-        let results = self.assignment.check(answer, end);
-        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
-        let (baseline, mistake) = if all_met(&results) {
-            (self.assignment.check_goals(&[], end), None)
-        } else {
-            // The latest commands explain the result better than those of an earlier try.
-            let latest = attempt.actions.get(earlier..).unwrap_or(&[]);
-            let made_in = |actions| self.find_mistake(actions, &results);
-            (Vec::new(), made_in(latest).or_else(|| made_in(attempt.actions)))
-        };
-        CheckResult { results, baseline, mistake, is_repeated: earlier > 0, left_at: attempt.now }
-    }
-
-    /// Returns the first mistake whose steps are among the actions, and that misses the same goals.
-    fn find_mistake(&self, actions: &[(SimTime, Action)], results: &[GoalResult]) -> Option<usize> {
-        self.assignment.exercise.mistakes.iter().position(|mistake| {
-            if !has_typed(mistake, actions) {
-                return false;
-            }
-            let expected = self.assignment.check(&mistake.steps, Dur::ZERO);
-            expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
-        })
-    }
-}
-
-fn has_typed(mistake: &Mistake, actions: &[(SimTime, Action)]) -> bool {
-    let line = |action: &Action| steps::line(action).to_lowercase();
-    let typed: Vec<String> = actions.iter().map(|(_, action)| line(action)).collect();
-    match &mistake.like {
-        Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
-        None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
     }
 }

@@ -1,7 +1,8 @@
 //! The cards of the exercise: its task with a hint or the solution, and the result of a check.
 
 use super::card::{Card, LessonInput};
-use super::exercise::{CheckResult, ExerciseAttempt, ExerciseRequest};
+use super::exercise::{ExerciseAttempt, ExerciseRequest};
+use super::judgement::CheckResult;
 use super::{LessonPath, words};
 use crate::learn::player::answers::labelled;
 use crate::learn::player::ink::Ink;

@@ -17,6 +17,7 @@ mod card;
 mod dial;
 mod exercise;
 mod exercise_card;
+mod judgement;
 mod question;
 mod report;
 mod stop_card;
