@@ -1,7 +1,7 @@
 //! The parts of the player that the terminal and browser front ends share.
 //!
-//! - [`transcript`] lists the replies to the lines of `scenario::console`, and `pending` decides
-//!   whether time must run for a command.
+//! - `prompt` decides what a typed line means, [`transcript`] lists the replies, and `pending`
+//!   decides whether time must run for a command.
 //! - A `branch` is a run that is being played. `branches` keeps the unmodified run beside the
 //!   changed ones, and `comparison` plays two runs on one clock.
 //! - [`totals`] has the writes, outages and takeovers of a run, and [`accounts`] keeps them between
@@ -37,6 +37,7 @@ mod narration;
 pub(crate) mod outline;
 pub(crate) mod path;
 pub(crate) mod pending;
+pub(crate) mod prompt;
 pub(crate) mod protection;
 pub(crate) mod run_bar;
 mod service_cache;

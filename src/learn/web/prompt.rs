@@ -6,13 +6,12 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
-use crate::learn::player::coach::Coach;
-use crate::learn::player::connection::{PromptConnection, running_node};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::learn::player::slot_lookup::look_up;
+use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt, prompt_node};
 use crate::learn::player::transcript::transcript;
-use crate::scenario::console::{self, Request, checks, files, launch, steps};
-use engine::base::{Dur, Error, SimTime, error};
+use crate::scenario::console::checks::{self, CheckedActions};
+use crate::scenario::lesson::glossary::GLOSSARY;
+use engine::base::{Dur, Error, SimTime, tr};
 use engine::rerun::OneByOne;
 use engine::world::plan::{Action, Plan};
 
@@ -21,6 +20,7 @@ use engine::world::plan::{Action, Plan};
 const TIME_AFTER_ACTION: Dur = Dur::secs(10);
 
 impl Session {
+    /// Runs a console line at time `t` of the run.
     pub(super) fn enter_line(
         &mut self,
         t: SimTime,
@@ -29,70 +29,60 @@ impl Session {
     ) -> Result<Value, Error> {
         let line = &*self.scenario.source.secrets.in_line(line);
         self.pairing.comparison = None;
-        let greeting = self.add_nodes_of(line)?;
-        let mut result = self.run_line(t, line, selected)?;
-        if let Some(greeting) = greeting {
-            result["added"] = json!({"note": greeting, "text": self.scenario.source.text});
-        }
-        Ok(result)
-    }
-
-    /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.
-    fn add_nodes_of(&mut self, line: &str) -> Result<Option<String>, Error> {
-        // A lesson runs plans of its own.
-        if self.path.is_some() || !self.branch().is_formed() {
-            return Ok(None);
-        }
-        let nodes = launch::new_nodes(line, &self.plan)?;
-        let Some(first) = nodes.first() else { return Ok(None) };
-        self.scenario = launch::with_nodes(&self.scenario.source, &nodes, line)?;
-        self.plan = Arc::clone(&self.scenario.plan);
-        self.consultation = None;
-        for branch in self.branches.all_mut() {
-            branch.add_nodes(&self.plan);
-        }
-        Ok(Some(first.greeting(&self.plan, self.lang)))
-    }
-
-    /// Runs a console line at time `t` of the run.
-    fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Result<Value, Error> {
-        let lang = self.lang;
-        if adviser::is_request(line) {
-            return self.advise(t);
-        }
-        if Coach::understands(line) {
-            return self.ask_coach(t, line);
-        }
-        if line.trim() == "clear" {
-            self.connection.clear(self.branches.current_mut().seek(t));
-            return Ok(json!({"print": ""}));
-        }
-        if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
-            return Ok(json!({"print": listing?.join("\n")}));
-        }
-        if let Some(connection) = PromptConnection::opened_by(line, &self.plan) {
-            self.connection = connection;
-            let greeting = connection.greeting(&self.plan, lang);
-            return Ok(json!({"print": greeting, "select": connection.node}));
-        }
-        let node = self.prompt_node(selected);
-        let world = self.branches.current().current_timeline().world();
-        match self.connection.parse(line, world, node)? {
-            Request::Do(actions) => self.run_actions(t, actions),
-            Request::GoTo(time) => Ok(json!({"go": console::parse_time(&time)?})),
-            Request::Slot(_) if self.is_blind() => {
-                Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"))
+        self.branch_mut().seek(t);
+        let prompt = Prompt {
+            is_blind: self.is_blind(),
+            source: if self.path.is_some() { None } else { Some(&self.scenario.source) },
+            branches: &mut self.branches,
+            connection: &mut self.connection,
+            selected,
+            lang: self.lang,
+        };
+        Ok(match prompt.read(line)? {
+            LineOutcome::Nothing => json!({}),
+            LineOutcome::Unfinished(beginning) => json!({"unfinished": beginning}),
+            LineOutcome::Program(word) => self.program_reply(word),
+            LineOutcome::Undo => json!({"undo": true}),
+            LineOutcome::Advise => self.advise(t)?,
+            LineOutcome::Coach(line) => self.ask_coach(t, &line)?,
+            LineOutcome::Print(lines) => json!({"print": lines.join("\n")}),
+            LineOutcome::Connect { node, note } => json!({"note": note, "select": node}),
+            LineOutcome::NodesAdded { scenario, note } => {
+                self.scenario = *scenario;
+                self.plan = Arc::clone(&self.scenario.plan);
+                self.consultation = None;
+                let mut reply = self.enter_line(t, line, selected)?;
+                reply["added"] = json!({"text": self.scenario.source.text});
+                reply["note"] = note.into();
+                reply
             }
-            Request::Slot(slot) => Ok(json!({"print": look_up(world, &slot, lang)?.join("\n")})),
-            Request::Name(name) => {
+            LineOutcome::Act(checked) => self.run_actions(t, checked)?,
+            LineOutcome::GoTo { time, note } => {
+                json!({"go": self.branch().relative(time), "note": note})
+            }
+            LineOutcome::Save(file) => json!({"save": file}),
+            LineOutcome::Name(name) => {
                 self.branch_mut().name = Some(name);
-                Ok(json!({"info": self.info()}))
+                json!({"info": self.info()})
             }
-            Request::Save(file) => Ok(json!({"save": file})),
-            Request::Steps => Ok(json!({"print": self.actions_as_steps().trim()})),
-            Request::Help => {
-                let help = console::help(self.branch().timeline().world().is_cluster(), lang);
-                Ok(json!({"print": help.join("\n")}))
+        })
+    }
+
+    fn program_reply(&self, word: ProgramWord) -> Value {
+        let lang = self.lang;
+        match word {
+            ProgramWord::Lessons => json!({"lessons": true}),
+            ProgramWord::Sandbox(name) => json!({"open": name}),
+            ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != lang}),
+            ProgramWord::Quit => {
+                json!({"note": tr!(lang, "To quit, close this tab.", "要退出，请关闭这个标签页。")})
+            }
+            ProgramWord::Glossary => {
+                let mut text = String::new();
+                for term in GLOSSARY {
+                    text += &format!("{}\n  {}\n", term.word.get(lang), term.meaning.get(lang));
+                }
+                json!({"print": text})
             }
         }
     }
@@ -106,20 +96,7 @@ impl Session {
 
     /// Returns the node that gets a command which names none.
     pub(super) fn prompt_node(&self, selected: usize) -> usize {
-        if self.is_blind() {
-            selected
-        } else {
-            running_node(self.branch().current_timeline().world(), selected)
-        }
-    }
-
-    fn actions_as_steps(&self) -> String {
-        let branch = self.branch();
-        let mut text = String::new();
-        for (at, action) in branch.actions() {
-            text += &steps::toml(&self.plan, at.since(branch.formed_at()), action);
-        }
-        text
+        prompt_node(self.branch().current_timeline().world(), selected, self.is_blind())
     }
 
     /// Rehearses remedies from time `t`. The frames from then on have the advice.
@@ -139,9 +116,7 @@ impl Session {
     }
 
     /// Applies the actions that have an effect, and runs until they have finished.
-    fn run_actions(&mut self, t: SimTime, actions: Vec<Action>) -> Result<Value, Error> {
-        let lang = self.lang;
-        let checked = checks::check_faults(self.branch_mut().seek(t).world(), actions, lang)?;
+    fn run_actions(&mut self, t: SimTime, checked: CheckedActions) -> Result<Value, Error> {
         if checked.actions.is_empty() {
             return Err(Error::new(checked.needless.join(" ")));
         }
@@ -156,13 +131,14 @@ impl Session {
         let done = branch.relative(done);
         self.end = self.end.max(Dur(done as u64));
         let redirected_to = self.connection.take_redirection(self.branches.current().timeline());
-        Ok(json!({"info": self.info(), "done": done, "select": redirected_to}))
+        let note = checked.needless.join(" ");
+        Ok(json!({"info": self.info(), "done": done, "select": redirected_to, "note": note}))
     }
 
     /// Applies actions at time `t`, in a new branch if one is needed.
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), Error> {
         if !self.branch().is_formed() {
-            return Err(error!("Wait until the cluster is formed.", "请等集群组建完成。"));
+            return Err(Error::new(checks::NOT_FORMED));
         }
         self.branches.act(t, actions);
         let branch = self.branch();

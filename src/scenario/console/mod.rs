@@ -28,7 +28,7 @@ use self::verb_line::VerbLine;
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
 use crate::support::files::lookalike;
-use engine::base::{Bilingual, Error, Localized, error, localized, text};
+use engine::base::{Error, Localized, error, localized};
 use engine::resp::split_args;
 use engine::world::plan::{Action, NodeSpec, Plan};
 
@@ -59,14 +59,6 @@ pub(crate) fn parse_slot(text: &str) -> Result<u16, Error> {
         Ok(_) => Err(error!("Slots are numbered from 0 to 16383.", "槽的编号是 0 到 16383。")),
         Err(_) => Ok(key_slot(text.as_bytes())),
     }
-}
-
-/// Says that a time cannot be parsed.
-pub(crate) fn not_a_time(text: &str) -> Bilingual {
-    text!(
-        "`{text}` is not a time: write 12.5, 250ms, 2m or -3",
-        "`{text}` 不是时间：请写成 12.5、250ms、2m 或 -3"
-    )
 }
 
 /// A console command that isn't a Redis command.
@@ -255,7 +247,12 @@ fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
 
 /// Parses a time or a duration. Returns microseconds.
 pub(crate) fn parse_time(text: &str) -> Result<i64, Error> {
-    time::parse_time(text).map_err(|_| Error::new(not_a_time(text)))
+    time::parse_time(text).map_err(|_| {
+        error!(
+            "`{text}` is not a time: write 12.5, 250ms, 2m or -3",
+            "`{text}` 不是时间：请写成 12.5、250ms、2m 或 -3"
+        )
+    })
 }
 
 /// Expands placeholders such as `{n3.ip}` and `{n3.port}`, as in scenario files.

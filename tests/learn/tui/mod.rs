@@ -8,6 +8,7 @@ mod console;
 mod futures;
 mod keys;
 mod lesson;
+mod like_the_page;
 mod lists;
 mod new_nodes;
 mod outages;

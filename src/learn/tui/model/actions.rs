@@ -1,11 +1,11 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
-use super::{Model, time::SeekGoal};
-use crate::learn::player::coach::Coach;
-use crate::learn::player::connection::PromptConnection;
-use crate::learn::player::{adviser, slot_lookup};
-use crate::scenario::console::{self, Request, checks, files, shell, steps};
-use engine::base::{Error, Id, SimTime, error, localized, text};
+use super::{Model, Overlay, time::SeekGoal};
+use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt};
+use crate::learn::tui::session::ScreenRequest;
+use crate::scenario::console::checks::{self, CheckedActions};
+use crate::scenario::console::{shell, steps};
+use engine::base::{Error, Id, SimTime, localized, text};
 use engine::trace::HostId;
 use engine::world::{plan::Action, probe::view::Process};
 
@@ -17,7 +17,6 @@ impl Model {
         }
     }
 
-    /// Runs a console line. Requests for advice, coaching or files are answered without the parser.
     pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
         if shell::is_blank(line) {
             return Ok(());
@@ -26,75 +25,74 @@ impl Model {
         self.follow_redirection();
         self.history.add(line);
         self.close_replies();
-        if adviser::is_request(line) {
-            self.ask_for_advice();
-        } else if Coach::understands(line) {
-            self.ask_coach(line)?;
-        } else if line.trim() == "clear" {
-            self.connection.clear(self.branches.current().current_timeline());
-        } else if let Some(files) = files::list(line, self.timeline().world(), self.lang) {
-            self.print(line, files?);
-        } else {
-            self.run_at_prompt(line)?;
-        }
-        Ok(())
+        self.carry_out(line)
     }
 
-    /// Runs a line that may name nodes. Those that it starts must exist before it can be parsed.
-    fn run_at_prompt(&mut self, line: &str) -> Result<(), Error> {
-        if let Some(greeting) = self.add_nodes_of(line)? {
-            self.note = Some(greeting);
-        }
-        let plan = &self.timeline().world().plan;
-        if let Some(connection) = PromptConnection::opened_by(line, plan) {
-            self.connect_prompt(connection);
-            return Ok(());
-        }
-        let node = self.prompt_node();
-        let request = self.connection.parse(
-            line,
-            self.branches.current().current_timeline().world(),
-            node,
-        )?;
-        self.run_request(request, line)
-    }
-
-    fn connect_prompt(&mut self, connection: PromptConnection) {
-        self.connection = connection;
-        self.select(connection.node);
-        if self.prompt_node() == connection.node {
-            self.note = Some(connection.greeting(&self.timeline().world().plan, self.lang));
-        } else {
-            self.notify(checks::not_running(self.node_name(connection.node)));
-        }
-    }
-
-    /// Carries out the request that was parsed from `line`.
-    fn run_request(&mut self, request: Request, line: &str) -> Result<(), Error> {
-        match request {
-            Request::Do(actions) => {
-                self.follow_command(&actions);
+    fn carry_out(&mut self, line: &str) -> Result<(), Error> {
+        let prompt = Prompt {
+            branches: &mut self.branches,
+            connection: &mut self.connection,
+            source: if self.lesson.is_some() { None } else { self.source.as_ref() },
+            selected: self.node,
+            is_blind: self.cue.is_blind,
+            lang: self.lang,
+        };
+        match prompt.read(line)? {
+            LineOutcome::Nothing => {}
+            LineOutcome::Unfinished(beginning) => self.prompt.line = beginning,
+            LineOutcome::Program(word) => self.run_program_word(word),
+            LineOutcome::Undo => {
+                self.dismiss_prompt();
+                self.undo();
+            }
+            LineOutcome::Advise => self.ask_for_advice(),
+            LineOutcome::Coach(line) => self.ask_coach(&line)?,
+            LineOutcome::Print(lines) => self.print(line, lines),
+            LineOutcome::Connect { node, note } => {
+                self.select(node);
+                self.note = Some(note);
+            }
+            LineOutcome::NodesAdded { scenario, note } => {
+                self.source = Some(scenario.source);
+                // The hosts after the nodes have new numbers.
+                self.look_through(None);
+                self.drop_advice();
+                self.note = Some(note);
+                self.carry_out(line)?;
+            }
+            LineOutcome::Act(checked) => {
                 // The output of `--cluster` ends with its result.
                 self.replies.starts_at_top = !line.contains("--cluster");
-                self.apply_checked(actions)?;
+                self.apply_checked(checked);
             }
-            Request::GoTo(time) => self.go_to(&time)?,
-            Request::Slot(_) if self.cue.is_blind => {
-                return Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"));
+            LineOutcome::GoTo { time, note } => {
+                self.note = note;
+                self.seek(time);
             }
-            Request::Slot(slot) => {
-                self.print(line, slot_lookup::look_up(self.timeline().world(), &slot, self.lang)?)
-            }
-            Request::Save(file) => self.save(&file)?,
-            Request::Name(name) => self.branch_mut().name = Some(name),
-            Request::Steps => self.print(line, self.step_lines()),
-            Request::Help => self.print(line, console::help(self.is_cluster(), self.lang)),
+            LineOutcome::Save(file) => self.save(&file)?,
+            LineOutcome::Name(name) => self.branch_mut().name = Some(name),
         }
         Ok(())
+    }
+
+    pub(super) fn run_program_word(&mut self, word: ProgramWord) {
+        self.dismiss_prompt();
+        match word {
+            ProgramWord::Lessons => self.navigation.request = Some(ScreenRequest::List),
+            ProgramWord::Sandbox(name) => {
+                self.navigation.request = self.sandbox_named(name).map(ScreenRequest::Open);
+            }
+            ProgramWord::Language(lang) => {
+                self.navigation.request = Some(ScreenRequest::Language(lang));
+            }
+            ProgramWord::Glossary => self.open_overlay(Overlay::Glossary),
+            ProgramWord::Quit => self.quit = true,
+        }
     }
 
     pub(super) fn show_error(&mut self, error: &Error) {
         self.note = Some(error.to_string_in(self.lang));
+        self.playback.restart_note();
     }
 
     /// In a lesson, moves the prompt to the node that a command goes to, as if redis-cli had
@@ -109,8 +107,8 @@ impl Model {
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
-    fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
-        let checked = checks::check_faults(self.timeline().world(), actions, self.lang)?;
+    fn apply_checked(&mut self, checked: CheckedActions) {
+        self.follow_command(&checked.actions);
         if !checked.actions.is_empty() {
             self.apply_actions(checked.actions);
             self.replies.is_fresh = true;
@@ -120,7 +118,6 @@ impl Model {
         if !checked.needless.is_empty() {
             self.note = Some(checked.needless.join(" "));
         }
-        Ok(())
     }
 
     /// Applies actions at the current time, starting a new branch if needed.

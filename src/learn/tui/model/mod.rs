@@ -8,7 +8,6 @@ mod coach;
 mod comparison;
 mod derived;
 mod editing;
-mod grow;
 mod history;
 mod input;
 mod live;

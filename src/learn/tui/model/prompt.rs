@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 
-use super::{Model, Overlay};
-use crate::learn::player::connection::running_node;
+use super::Model;
 use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
-use crate::learn::tui::session::ScreenRequest;
-use engine::base::{Lang, Localized, localized};
+use crate::learn::player::prompt::{ProgramWord, prompt_node};
+use engine::base::{Localized, localized};
 
 const LOCKED: Localized = localized(
     "No command can run at this step of the lesson. Go on with it first.",
@@ -28,17 +27,6 @@ pub(super) struct Prompt {
     pub is_called: bool,
     /// Whether commands are refused, because a lesson shows a question or a verdict.
     pub is_locked: bool,
-}
-
-/// A word that is about the program rather than the run.
-#[derive(Clone, Copy)]
-enum ProgramWord {
-    Lessons,
-    Glossary,
-    Undo,
-    Quit,
-    Sandbox(usize),
-    Language(Lang),
 }
 
 impl Model {
@@ -89,10 +77,7 @@ impl Model {
         self.note = None;
         if line.starts_with('/') && self.has_rows() {
             self.dismiss_prompt();
-        } else if let Some(beginning) = line.strip_suffix('\\') {
-            self.prompt.line = format!("{beginning} ");
-        } else if let Some(word) = self.program_word(line) {
-            self.dismiss_prompt();
+        } else if let Some(word) = ProgramWord::parse(line) {
             self.run_program_word(word);
         } else if self.prompt.is_locked {
             self.dismiss_prompt();
@@ -105,34 +90,11 @@ impl Model {
         }
     }
 
-    fn program_word(&self, line: &str) -> Option<ProgramWord> {
-        match line.to_ascii_lowercase().as_str() {
-            "lessons" => Some(ProgramWord::Lessons),
-            "glossary" => Some(ProgramWord::Glossary),
-            "undo" if !self.prompt.is_locked => Some(ProgramWord::Undo),
-            "q" | "quit" | "exit" => Some(ProgramWord::Quit),
-            word => {
-                let lang = Lang::ALL.into_iter().find(|lang| lang.name() == word);
-                let sandbox = self.sandbox_named(word).map(ProgramWord::Sandbox);
-                sandbox.or(lang.map(ProgramWord::Language))
-            }
-        }
-    }
-
-    fn run_program_word(&mut self, word: ProgramWord) {
-        let request = &mut self.navigation.request;
-        match word {
-            ProgramWord::Lessons => *request = Some(ScreenRequest::List),
-            ProgramWord::Sandbox(entry) => *request = Some(ScreenRequest::Open(entry)),
-            ProgramWord::Language(lang) => *request = Some(ScreenRequest::Language(lang)),
-            ProgramWord::Glossary => self.open_overlay(Overlay::Glossary),
-            ProgramWord::Undo => self.undo(),
-            ProgramWord::Quit => self.quit = true,
-        }
-    }
-
     /// Whether a line needs the result of the line before it.
     fn must_queue(&self, line: &str) -> bool {
+        if line.ends_with('\\') || line == "undo" {
+            return false;
+        }
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
         let is_early = line.contains("redis-") && is_changing_cluster(self.timeline());
         let is_running = self.playing && self.playback.awaited.is_none();
@@ -162,10 +124,8 @@ impl Model {
         }
     }
 
-    /// Returns the node that gets a command which names none. On a blind stage, leaving a dead node
-    /// would give it away.
     pub(crate) fn prompt_node(&self) -> usize {
-        if self.cue.is_blind { self.node } else { running_node(self.timeline().world(), self.node) }
+        prompt_node(self.timeline().world(), self.node, self.cue.is_blind)
     }
 
     pub(super) fn follow_redirection(&mut self) {

@@ -18,18 +18,6 @@ impl Model {
         actions.map(|(at, action)| steps::toml(&plan, at.since(formed), action)).collect()
     }
 
-    pub(super) fn step_lines(&self) -> Vec<String> {
-        let text = self.steps_text();
-        if text.is_empty() {
-            return vec![tr!(
-                self.lang,
-                "You have not changed this run yet.",
-                "你还没有改变这次运行。"
-            )];
-        }
-        text.trim().lines().map(String::from).collect()
-    }
-
     /// Writes the current branch as a scenario file.
     pub(super) fn save(&mut self, file: &str) -> Result<(), Error> {
         let Some(source) = &self.source else {

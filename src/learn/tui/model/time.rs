@@ -2,9 +2,7 @@
 
 use super::{Model, narration::MIN_READING_TIME};
 use crate::learn::player::stage::rewind_to_command;
-use crate::learn::player::text::parse_time;
-use crate::scenario::console;
-use engine::base::{Dur, Error, SimTime, localized, text};
+use engine::base::{Dur, SimTime, localized};
 use engine::world::plan::Action;
 
 /// ← and → move by one second, or in a long run by this fraction of it.
@@ -231,24 +229,5 @@ impl Model {
             Towards::Next => from + step,
             Towards::Previous => SimTime(from.0.saturating_sub(step.0)).max(start.min(from)),
         });
-    }
-
-    pub(super) fn go_to(&mut self, line: &str) -> Result<(), Error> {
-        let Ok(us) = parse_time(line) else {
-            self.playback.restart_note();
-            return Err(Error::new(console::not_a_time(line.trim())));
-        };
-        let zero = self.timeline().formed_at().unwrap_or_default();
-        let to = SimTime(zero.0.saturating_add_signed(us));
-        if to < self.now()
-            && let Some(time) = line.trim().strip_prefix('+')
-        {
-            self.notify(text!(
-                "Went back in time. To go forward instead, type `sleep {time}`.",
-                "时间倒回去了。想往后走，请输入 `sleep {time}`。"
-            ));
-        }
-        self.seek(to);
-        Ok(())
     }
 }

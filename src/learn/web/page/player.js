@@ -367,7 +367,7 @@ async function perform(line) {
   if (view.goal) reachGoal();
   const answer = ask({ do: "line", t: Math.floor(view.t), line, node: Math.max(0, view.node) });
   if (answer.error) return note(answer.error, true);
-  note(answer.added?.note ?? "");
+  note(answer.note ?? "");
   // Links need the scenario with the new node, and the hosts after it have new numbers.
   if (answer.added) Object.assign(view, { text: answer.added.text, as: -1 });
   printText(answer.print ?? "");
@@ -376,6 +376,11 @@ async function perform(line) {
   if (answer.done != null && !view.playing) waitFor(answer.done);
   if (answer.go != null) goToTime(answer.go);
   if (answer.save != null) save(answer.save);
+  if (answer.unfinished) consoleInput.value = answer.unfinished;
+  if (answer.undo) undo();
+  if (answer.lessons) await showList();
+  if (answer.open) await choose(answer.open);
+  if (answer.switchLanguage) await switchLanguage();
   followCoach(answer, line);
 }
 

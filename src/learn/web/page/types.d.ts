@@ -45,8 +45,17 @@ type EngineExports = { memory: WebAssembly.Memory; room(length: number): number;
 /** The effect of a line of the console. */
 interface LineResult {
   info?: Info;
-  /** If the line has added a node: what to say about it, and the scenario that has it. */
-  added?: { note: string; text: string };
+  note?: string | null;
+  /** If the line has added a node: the scenario that has it. */
+  added?: { text: string };
+  /** The beginning of a line that ended with a backslash, which returns to the prompt. */
+  unfinished?: string;
+  undo?: boolean;
+  /** Whether to list the lessons. */
+  lessons?: boolean;
+  /** The built-in scenario to open. */
+  open?: string;
+  switchLanguage?: boolean;
   /** When the command has finished. */
   done?: Micros;
   go?: Micros;
