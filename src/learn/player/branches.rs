@@ -6,7 +6,7 @@ use crate::scenario::console::steps;
 use engine::base::SimTime;
 use engine::world::{plan::Action, time_travel::Timeline};
 
-/// Maximum number of branches, including the original run.
+/// From this number of branches on, a new one replaces one that has no actions of its own.
 const MAX_BRANCHES: usize = 9;
 
 pub(crate) struct Branches {
@@ -72,8 +72,10 @@ impl Branches {
     }
 
     fn fork(&mut self, t: SimTime) {
-        if self.all.len() >= MAX_BRANCHES {
-            self.drop_oldest();
+        if self.all.len() >= MAX_BRANCHES
+            && let Some(index) = (1..self.all.len()).find(|&index| self.is_redundant(index))
+        {
+            self.remove(index);
         }
         let mut branch = self.current().fork(t);
         branch.parent = Some(self.current);
@@ -81,9 +83,16 @@ impl Branches {
         self.switch_to(self.all.len() - 1);
     }
 
-    /// Drops the oldest branch other than the original run and the current one.
-    fn drop_oldest(&mut self) {
-        let dropped = if self.current == 1 { 2 } else { 1 };
+    /// Returns whether a branch is neither current nor named, and a later one has all its actions.
+    fn is_redundant(&self, index: usize) -> bool {
+        let branch = &self.all[index];
+        let mut later = self.all[index + 1..].iter();
+        index != self.current
+            && branch.name.is_none()
+            && later.any(|other| other.actions().starts_with(branch.actions()))
+    }
+
+    fn remove(&mut self, dropped: usize) {
         self.all.remove(dropped);
         let moved = |index: usize| if index > dropped { index - 1 } else { index };
         for branch in &mut self.all {
@@ -107,24 +116,25 @@ fn needs_new_branch(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bo
 mod tests {
     use super::*;
 
-    #[test]
-    fn drops_the_oldest_branch_but_never_the_original_run_or_the_current_one() {
+    /// Pauses n1 at each of these times, and returns the times of each branch's actions.
+    fn pause_at(seconds: impl Iterator<Item = u64>) -> Vec<Vec<u64>> {
         let text = "title = 't'\n[replication]\nreplicas = 1";
         let plan = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario").plan;
         let mut branches = Branches::new(Branch::new(&plan, 1));
-        let fork = |branches: &mut Branches, at: u64| branches.fork(SimTime(at));
-        let forked_at = |branches: &Branches, index: usize| branches.all()[index].forked_at;
-        for at in 1..=MAX_BRANCHES as u64 {
-            fork(&mut branches, at);
+        for second in seconds {
+            let t = SimTime(second * 1_000_000);
+            branches.current_mut().seek(SimTime(t.0 + 1000));
+            branches.act(t, vec![Action::Pause { node: "n1".into() }]);
         }
-        assert_eq!((forked_at(&branches, 0), forked_at(&branches, 1)), (None, Some(SimTime(2))));
-        assert_eq!(branches.all()[1].parent, None);
+        let times = |it: &Branch| it.actions().iter().map(|(at, _)| at.0 / 1_000_000).collect();
+        branches.all().iter().map(times).collect()
+    }
 
-        branches.switch_to(1);
-        fork(&mut branches, 99);
-        assert_eq!(forked_at(&branches, 1), Some(SimTime(2)));
-        assert_eq!(forked_at(&branches, 2), Some(SimTime(4)));
-        assert_eq!(branches.current().parent, Some(1));
-        assert_eq!(branches.last_two(), Some([1, MAX_BRANCHES - 1]));
+    #[test]
+    fn drops_only_branches_whose_actions_another_one_has() {
+        let forwards = pause_at(1..=12);
+        assert_eq!(forwards.len(), MAX_BRANCHES);
+        assert!(forwards[0].is_empty() && forwards[1] == [1, 2, 3, 4, 5], "{forwards:?}");
+        assert_eq!(pause_at((1..=12).rev()).concat(), Vec::from_iter((1..=12).rev()));
     }
 }
