@@ -22,8 +22,8 @@ use slotscope::tui::theme::{Depth, Theme};
 use super::rows;
 use crate::learn::lessons::{SMALL, changed};
 
-struct Learner {
-    player: LessonPlayer,
+pub struct Learner {
+    pub player: LessonPlayer,
 }
 
 impl Learner {
@@ -42,7 +42,7 @@ impl Learner {
         learner
     }
 
-    fn built_in(number: &str) -> Learner {
+    pub fn built_in(number: &str) -> Learner {
         let scenario = slotscope::scenario::load(Path::new(number)).expect("a lesson");
         let player = LessonPlayer::new(&scenario, scenario.seed, Lang::En, Theme::new(Depth::True));
         let mut learner = Learner { player: player.expect("a lesson") };
@@ -50,7 +50,7 @@ impl Learner {
         learner
     }
 
-    fn send(&mut self, msg: Msg) -> &mut Learner {
+    pub fn send(&mut self, msg: Msg) -> &mut Learner {
         self.player.update(msg);
         while self.player.model.is_working() {
             self.player.update(Msg::Work(100_000));
@@ -61,7 +61,15 @@ impl Learner {
         self
     }
 
+    /// Takes a moment to read the card, unless the run plays, and presses a key.
     fn press(&mut self, code: KeyCode) -> &mut Learner {
+        if !self.player.model.playing {
+            self.send(Msg::Tick(Dur::secs(1)));
+        }
+        self.press_at_once(code)
+    }
+
+    fn press_at_once(&mut self, code: KeyCode) -> &mut Learner {
         self.send(Msg::Term(Event::Key(KeyEvent::from(code))))
     }
 
@@ -70,7 +78,7 @@ impl Learner {
         self.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('e'), KeyModifiers::CONTROL))))
     }
 
-    fn type_in(&mut self, text: &str) -> &mut Learner {
+    pub fn type_in(&mut self, text: &str) -> &mut Learner {
         for c in text.chars() {
             self.press(if c == '\n' { Enter } else { KeyCode::Char(c) });
         }
@@ -166,7 +174,7 @@ fn the_run_plays_to_the_next_stop_and_waits_there() {
     learner.press(Enter).sees("First, code.").sees("Small (§1.2)").press(Enter).sees("skip ahead");
     assert_eq!(learner.watch(), 10, "one second at the speed of real time");
     // An Enter that was meant to skip the way does not dismiss the new text.
-    learner.press(Enter).sees("Second.").read().read();
+    learner.press_at_once(Enter).sees("Second.").read().read();
     assert_eq!(learner.player.now(), Dur::secs(1));
     learner.press(Left).sees("First, code.");
     assert!(learner.player.now() < Dur::ms(500));
@@ -280,6 +288,13 @@ fn enter_returns_from_an_experiment_to_the_lesson() {
     learner.press(Enter).sees("Who takes over?");
     assert!(learner.player.model.timeline().actions().is_empty());
     assert_eq!(learner.player.now(), Dur::secs(1));
+}
+
+#[test]
+fn the_commands_of_an_experiment_can_be_recalled() {
+    let mut learner = Learner::of(SMALL);
+    learner.go_to("Second.").type_in("kill n4\n").exercise().sees_no("kill n4");
+    assert_eq!(learner.press(KeyCode::Up).player.model.prompt_line(), Some("kill n4"));
 }
 
 #[test]
@@ -478,7 +493,8 @@ fn clicks_answer_and_continue() {
     let mut learner = Learner::of(SMALL);
     learner.send(click(20)).sees("First, code.").go_to("Who takes over?");
     let row = learner.screen().lines().position(|row| row.contains("n4 does")).expect("a choice");
-    learner.send(click(23)).sees("n5 does").send(click(row)).read().sees("✓ Correct: “n4 does”.");
+    learner.send(click(row)).send(click(23)).read().sees("n5 does");
+    learner.send(click(row)).read().sees("✓ Correct: “n4 does”.");
 }
 
 #[test]

@@ -168,7 +168,7 @@ fn explains_the_first_kill_step_by_step() {
 
     user.until("enter lesson 18").press(KeyCode::Enter).sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
-    user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
+    user.enter("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     user.ctrl('x').until("n1 is back as a replica");
     // Ctrl-Z undoes the kill.
     user.ctrl('z').ctrl('z').sees("to kill a master");
@@ -269,7 +269,7 @@ fn enter_continues_with_the_next_lesson() {
     let mut user = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
     user.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Esc).resize((120, 36));
     user.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
-    user.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
+    user.enter("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
     assert!(user.home.path().join("lessons").exists());
 }
 
@@ -284,10 +284,10 @@ fn a_solved_lesson_leads_to_the_next() {
     user.ctrl('e').type_in("n2> SET {user:1001}:cart pen");
     for _ in 0..10 {
         if !user.screen().contains("enter next lesson") {
-            user.press(KeyCode::Enter);
+            user.wait(0.7).press(KeyCode::Enter);
         }
     }
-    user.press(KeyCode::Enter).sees_lesson(7).type_in("q").sees("1/23");
+    user.press(KeyCode::Enter).sees_lesson(7).enter("q").sees("1/23");
     let kept = std::fs::read_to_string(user.home.path().join("lessons")).expect("kept");
     assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }
@@ -397,7 +397,7 @@ fn lists_lessons_and_groups() {
     user.sees_no("Rare bugs").sees_no("maintainers").sees_no("finding bugs");
     user.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
     user.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
-    user.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
+    user.enter("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
     user.press(KeyCode::Esc).sees("to kill a master");
     user.enter("lessons").type_in("q");
     assert!(user.session.has_quit(), "q is for those who want to go");

@@ -29,8 +29,8 @@ pub fn reference_markdown() -> String {
          | `quit` or `q` | returns to the list, or quits |\n\n\
          ## In a lesson\n\n\
          Enter, → and PgDn go to the next stop, and ← and PgUp to the previous one. The prompt \
-         appears when you type, and stays during an exercise. While it is hidden, `q` leaves the \
-         lesson.\n\n\
+         appears when you type, and stays during an exercise. A question waits 0.7 s before it \
+         takes an answer, so that a doubled or held key gives none.\n\n\
          ## Mouse\n\n\
          Click a node, a packet, a figure's tab or a row to select it, or the run bar to go to \
          that time. The wheel scrolls lists and long replies.\n",

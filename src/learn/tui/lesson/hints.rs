@@ -99,8 +99,7 @@ fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
         keys.push(player.hint("tab", localized("figure", "换图")));
     }
     keys.push(player.hint("?", localized("help", "帮助")));
-    let leave = if player.model.prompt_line().is_some() { "quit" } else { "q" };
-    keys.push(player.hint(leave, localized("leave", "离开")));
+    keys.push(player.hint("quit", localized("leave", "离开")));
 }
 
 /// Drops keys from the end until the row fits. The first one, help and the way out always stay.

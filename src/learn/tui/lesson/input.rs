@@ -5,7 +5,7 @@ use ratatui::crossterm::event::{
 };
 use ratatui::layout::Position;
 
-use super::{LOCK_TIME, LessonPlayer, Stage};
+use super::{KEY_REPEAT, LOCK_TIME, LessonPlayer, Stage};
 use crate::learn::player::path::{CardBlock, LessonInput, Stop};
 use crate::learn::tui::keys::{self, Action};
 use crate::learn::tui::model::{Msg, update};
@@ -20,18 +20,14 @@ impl LessonPlayer {
         }
         self.model.note = None;
         if let Some(input) = self.card_input(key) {
-            let is_choice = matches!(input, LessonInput::Choose(_));
-            self.press(input);
-            if is_choice {
-                // The learner may confirm the digit with Enter.
-                self.locked_for = LOCK_TIME;
+            match input {
+                LessonInput::Choose(choice) => self.choose(choice),
+                input => self.press(input),
             }
         } else if let Some(action) = keys::action(key) {
             self.handle_shortcut(action, key);
-        } else if key.code.is_char('q') && self.model.prompt_line().is_none() {
-            self.quit = true;
         } else if keys::typed_char(key).is_some() {
-            self.reopen_exercise();
+            self.begin_command();
             self.send_to_model(key);
         }
     }
@@ -40,10 +36,13 @@ impl LessonPlayer {
         self.model.prompt_line().is_some_and(|line| !line.is_empty())
     }
 
-    /// Leaves the result of a failed check, because the learner begins the next command.
-    fn reopen_exercise(&mut self) {
+    /// Leaves the result of a failed check, and lets Enter check the next command at once.
+    fn begin_command(&mut self) {
         if self.current_stage() == Stage::Advice && !self.path.clock().is_playing() {
             self.press(LessonInput::Enter);
+        }
+        if self.card.has_console {
+            self.locked_for = Dur::ZERO;
         }
     }
 
@@ -61,7 +60,7 @@ impl LessonPlayer {
             self.press(LessonInput::Type(format!("{}{}", self.path.typed(), pasted.trim())));
             return;
         }
-        self.reopen_exercise();
+        self.begin_command();
         if self.takes_commands() {
             self.model.paste(pasted);
         }
@@ -80,7 +79,9 @@ impl LessonPlayer {
             Action::Proceed => self.enter(),
             Action::PlayPause if self.is_at_stop() => self.enter(),
             Action::Close if is_question && !self.model.has_something_open() => {
-                self.press(LessonInput::Skip)
+                if !self.ignores_repeat() {
+                    self.press(LessonInput::Skip);
+                }
             }
             Action::Back if !is_exercise => self.back(),
             Action::Forward if !is_exercise => self.enter(),
@@ -96,6 +97,11 @@ impl LessonPlayer {
         }
     }
 
+    pub(super) fn has_choices_or_field(&self) -> bool {
+        let mut blocks = self.card.blocks.iter();
+        blocks.any(|block| matches!(block, CardBlock::Choices { .. } | CardBlock::Field { .. }))
+    }
+
     fn has_text_field(&self) -> bool {
         let mut blocks = self.card.blocks.iter();
         blocks.any(|block| matches!(block, CardBlock::Field { is_number: false, .. }))
@@ -105,8 +111,25 @@ impl LessonPlayer {
         update(&mut self.model, Msg::Term(TermEvent::Key(key)));
     }
 
+    /// Returns whether the card is still locked. If so, it stays locked while a key is held.
+    fn ignores_repeat(&mut self) -> bool {
+        if self.locked_for == Dur::ZERO {
+            return false;
+        }
+        self.locked_for = self.locked_for.max(KEY_REPEAT);
+        true
+    }
+
+    fn choose(&mut self, choice: usize) {
+        if !self.ignores_repeat() {
+            self.press(LessonInput::Choose(choice));
+            // The learner may confirm the digit with Enter.
+            self.locked_for = LOCK_TIME;
+        }
+    }
+
     fn enter(&mut self) {
-        if self.locked_for > Dur::ZERO {
+        if self.ignores_repeat() {
             return;
         }
         if self.has_next_page() {
@@ -167,6 +190,9 @@ impl LessonPlayer {
             Some(row) if is_click(mouse) => self.click_card(row),
             Some(_) => {}
         }
+        if is_click(mouse) {
+            self.locked_for = LOCK_TIME;
+        }
     }
 
     fn mouse_above_card(&mut self, mouse: MouseEvent) {
@@ -185,12 +211,9 @@ impl LessonPlayer {
     }
 
     fn click_card(&mut self, row: u16) {
-        let is_input = |block: &CardBlock| {
-            matches!(block, CardBlock::Choices { .. } | CardBlock::Field { .. })
-        };
         match self.layout.choice_at(self.scroll, row) {
-            Some(choice) => self.press(LessonInput::Choose(choice)),
-            None if self.card.has_console || self.card.blocks.iter().any(is_input) => {}
+            Some(choice) => self.choose(choice),
+            None if self.card.has_console || self.has_choices_or_field() => {}
             None => self.enter(),
         }
     }

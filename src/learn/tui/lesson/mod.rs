@@ -56,9 +56,11 @@ pub enum Stage {
 
 /// Minimum size of the terminal for a lesson.
 const SMALLEST: (u16, u16) = (80, 24);
-/// How long Enter is ignored after the run has reached a stop, because it was probably meant to
-/// skip the way there.
-const LOCK_TIME: Dur = Dur::ms(400);
+/// How long a new card ignores Enter, digits and clicks, which were meant for the card before it.
+/// A held key begins to repeat within this time.
+const LOCK_TIME: Dur = Dur::ms(700);
+/// The longest time between two repeats of a held key.
+const KEY_REPEAT: Dur = Dur::ms(150);
 /// The width of the progress bar above the list of lessons.
 const BANNER_CELLS: usize = 16;
 
@@ -270,6 +272,10 @@ impl LessonPlayer {
         self.refresh();
         self.model.dismiss_prompt();
         self.model.playing &= !self.card.has_console;
+        let is_scored = self.has_choices_or_field() || self.path.stop() == Stop::Exercise;
+        if is_scored && !stays && !self.path.clock().is_playing() {
+            self.locked_for = LOCK_TIME;
+        }
     }
 
     /// Writes the result of an exam to a new file in the working directory.
@@ -298,6 +304,7 @@ impl LessonPlayer {
         }
         model.secrets = self.model.secrets.clone();
         model.is_still = self.model.is_still;
+        model.history = std::mem::take(&mut self.model.history);
         self.model = model;
         self.run = run;
         self.ready_at = None;

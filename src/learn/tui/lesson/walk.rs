@@ -231,6 +231,7 @@ impl Walker<'_> {
 
     /// Presses Enter, and again if that starts the run.
     fn enter(&mut self) {
+        self.player().locked_for = Dur::ZERO;
         self.key(KeyCode::Enter);
         if self.session.lesson().is_some_and(|player| player.path.clock().is_playing()) {
             self.key(KeyCode::Enter);

@@ -144,7 +144,6 @@ impl Model {
             Some(action @ (Action::Help | Action::Quit | Action::Slower | Action::Faster)) => {
                 self.run_shortcut(action);
             }
-            _ if key.code == KeyCode::Char('q') => self.run_shortcut(Action::Quit),
             _ if !comparison.is_ready() => {}
             Some(Action::PlayPause) if self.playing => self.playing = false,
             Some(Action::PlayPause) => {
@@ -163,9 +162,13 @@ impl Model {
             Some(Action::End) => self.seek(self.end()),
             _ if key.code == KeyCode::Char('1') => self.open_run(0),
             _ if key.code == KeyCode::Char('2') => self.open_run(1),
+            _ if keys::typed_char(key).is_some() => {
+                self.leave_comparison();
+                self.prompt_key(key);
+            }
             _ => self.notify(localized(
-                "Press 1 or 2 to open a run. There you can type commands.",
-                "按 1 或 2 打开其中一次运行，才能输入命令。",
+                "Press 1 or 2 to open a run first.",
+                "请先按 1 或 2 打开其中一次运行。",
             )),
         }
     }

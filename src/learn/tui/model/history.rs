@@ -1,7 +1,7 @@
 //! The lines that the user has typed into the console.
 
 #[derive(Default)]
-pub(super) struct LineHistory {
+pub(crate) struct LineHistory {
     lines: Vec<String>,
     /// The index of the line that the user has recalled.
     recalled: Option<usize>,

@@ -113,7 +113,7 @@ pub struct Model {
     replies: Replies,
     playback: Playback,
     narration: Narration,
-    history: LineHistory,
+    pub(super) history: LineHistory,
     prompt: Prompt,
     connection: PromptConnection,
     /// Whether nothing has changed since the last frame.

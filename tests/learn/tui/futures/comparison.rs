@@ -99,8 +99,11 @@ fn a_digit_opens_one_run_at_that_time_and_esc_returns() {
         type_keys(&mut model, way_back);
         assert_eq!(screen(&model), both);
     }
-    type_keys(&mut model, "k");
+    type_keys(&mut model, "@");
     assert_note(&model, "Press 1 or 2");
+    type_keys(&mut model, "quorum 1");
+    assert_eq!(model.prompt_line(), Some("quorum 1"));
+    type_keys(&mut model, "\u{1b}|");
 
     type_keys(&mut model, "2");
     line(&mut model, "kill n2");
