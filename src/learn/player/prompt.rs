@@ -7,8 +7,13 @@ use super::{adviser, slot_lookup};
 use crate::scenario::console::checks::{self, CheckedActions};
 use crate::scenario::console::{self, Request, files, launch, shell, steps};
 use crate::scenario::{Scenario, Source};
-use engine::base::{Error, Lang, SimTime, error, tr};
+use engine::base::{Error, Lang, Localized, SimTime, error, localized, tr};
 use engine::world::World;
+
+pub(crate) const LOCKED: Localized = localized(
+    "No command can run at this step of the lesson. Go on with it first.",
+    "课程的这一步不能执行命令，请先继续。",
+);
 
 /// A word that is about the program rather than the run.
 #[derive(Clone, Copy)]

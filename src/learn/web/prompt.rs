@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt, prompt_node};
+use crate::learn::player::prompt::{LOCKED, LineOutcome, ProgramWord, Prompt, prompt_node};
 use crate::learn::player::transcript::transcript;
 use crate::scenario::console::checks::{self, CheckedActions};
 use crate::scenario::lesson::glossary::GLOSSARY;
@@ -30,6 +30,7 @@ impl Session {
         let line = &*self.scenario.source.secrets.in_line(line);
         self.pairing.comparison = None;
         self.branch_mut().seek(t);
+        let is_locked = self.card(t).is_some_and(|card| !card.has_console);
         let prompt = Prompt {
             is_blind: self.is_blind(),
             source: if self.path.is_some() { None } else { Some(&self.scenario.source) },
@@ -39,6 +40,9 @@ impl Session {
             lang: self.lang,
         };
         Ok(match prompt.read(line)? {
+            LineOutcome::Act(_) | LineOutcome::GoTo { .. } if is_locked => {
+                json!({"note": LOCKED.get(self.lang)})
+            }
             LineOutcome::Nothing => json!({}),
             LineOutcome::Unfinished(beginning) => json!({"unfinished": beginning}),
             LineOutcome::Program(word) => self.program_reply(word),

@@ -25,9 +25,9 @@ const args = [
 ];
 export const browser = await chromium.launch({ executablePath, args });
 
-/** Waits until the page has drawn its present state. */
+/** Waits until the page has drawn its present state, and skips the time for reading a new card. */
 export function drawn(page) {
-  return page.evaluate(() => new Promise((done) => requestAnimationFrame(() => done())));
+  return page.evaluate(() => new Promise(requestAnimationFrame).then(() => releaseCard()));
 }
 
 /** Opens an address in a window of its own. */

@@ -4,13 +4,7 @@ use std::collections::VecDeque;
 
 use super::Model;
 use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
-use crate::learn::player::prompt::{ProgramWord, prompt_node};
-use engine::base::{Localized, localized};
-
-const LOCKED: Localized = localized(
-    "No command can run at this step of the lesson. Go on with it first.",
-    "课程的这一步不能执行命令，请先继续。",
-);
+use crate::learn::player::prompt::{LOCKED, ProgramWord, prompt_node};
 
 #[derive(Default)]
 pub(super) struct Prompt {

@@ -15,9 +15,24 @@ function printText(text) {
   redraw();
 }
 
+/** Focuses the console. Between a lesson's exercises, it appears only while the reader types. */
+function openConsole() {
+  if (!view.canRun) return;
+  closeComparison();
+  document.body.classList.remove("compares");
+  $("console").hidden = false;
+  consoleInput.focus();
+}
+
+/** Returns a printed line, whose second column can wrap. @param {string} line */
+function printedRow(line) {
+  const [, first = line, second = ""] = /^(.*?\S) {2,}(.*)/.exec(line) ?? [];
+  return el("div", { className: "printed" }, el("span", {}, first), el("span", {}, second));
+}
+
 function drawConsole() {
   const { info, t } = view;
-  $("console").hidden = !view.canRun || !isFree();
+  $("console").hidden = !view.canRun || !(isFree() || consoleInput.value || printed);
   // On a phone, only an exercise needs the console on the first screen.
   const place = $(info.teaches ? "talk" : "more");
   if ($("console").parentElement !== place)
@@ -29,7 +44,7 @@ function drawConsole() {
   const pre = inside(historyBox, "pre");
   const hasChanged = render(pre, [lines, printed], () => [
     ...lines.map(([isTyped, text]) => el("div", { className: isTyped ? "mine" : "" }, text)),
-    el("div", {}, printed),
+    el("div", {}, ...printed.split("\n").map(printedRow)),
   ]);
   // The help is read from its top.
   if (hasChanged) reveal(pre, /** @type {Element} */ (pre.lastElementChild));
@@ -41,23 +56,43 @@ inside($("console"), "form").onsubmit = (event) => {
   event.preventDefault();
   const text = consoleInput.value.trim();
   if (!text) return;
-  typed.at = typed.lines.push(text);
   consoleInput.value = "";
-  perform(text);
+  submit(text);
 };
 
+/** Runs a typed line, and keeps it for the arrow keys. @param {string} line */
+function submit(line) {
+  typed.at = typed.lines.push(line);
+  if (view.info.exercise && !isFree()) {
+    // Any input closes the result of a failed check.
+    if (view.goal) reachGoal();
+    press({ type: "" });
+  }
+  // Enter may check the command at once.
+  if (isFree()) releaseCard();
+  redraw();
+  return perform(line);
+}
+
 // An input field would join the lines of a paste.
-consoleInput.onpaste = async (/** @type {ClipboardEvent} */ event) => {
+consoleInput.onpaste = (/** @type {ClipboardEvent} */ event) => {
   const pasted = event.clipboardData?.getData("text") ?? "";
   if (!pasted.includes("\n")) return;
   event.preventDefault();
+  pasteLines(pasted);
+};
+
+/** Runs the complete lines of a text, and leaves the rest in the console. @param {string} pasted */
+async function pasteLines(pasted) {
+  openConsole();
   const lines = (consoleInput.value + pasted).replace(/\\\r?\n/g, " ").split(/\r?\n/);
   consoleInput.value = lines.pop() ?? "";
   play(false);
-  for (const line of lines) if (!/^\s*(#|$)/.test(line)) await perform(line);
-};
+  for (const line of lines) if (!/^\s*(#|$)/.test(line)) await submit(line);
+}
 
 consoleInput.oninput = () => {
+  if (!isFree()) redraw();
   const all = ask({ do: "complete", line: consoleInput.value }).all.slice(0, 12);
   render($("lines"), all, () => all.map((value) => el("option", { value })));
 };
@@ -70,7 +105,9 @@ consoleInput.onkeydown = (/** @type {KeyboardEvent} */ event) => {
     event.preventDefault();
     consoleInput.value = longer;
   } else if (event.key === "Escape") {
+    consoleInput.value = "";
     consoleInput.blur();
+    redraw();
   } else if (/^Arrow(Up|Down)$/.test(event.key) && !line && view.frame.stage.list) {
     upOrDown(event.key === "ArrowUp" ? -1 : 1);
   } else if (/^Arrow(Up|Down)$/.test(event.key) && (!line || line === typed.lines[typed.at])) {

@@ -100,9 +100,11 @@ function drawNode() {
   const name = view.info.nodes[view.node];
   const isObserver = view.as === view.node;
   render(box, [name, actions, isObserver], () => {
-    const buttons = actions.map(({ label, line }) =>
-      button(label, () => perform(line), line.startsWith("kill ") ? "danger" : ""),
-    );
+    /** @type {HTMLElement[]} */
+    const buttons = actions.map(({ label, line, isEnabled }) => {
+      const action = button(label, () => perform(line), line.startsWith("kill ") ? "danger" : "");
+      return Object.assign(action, { title: line, disabled: !isEnabled });
+    });
     const eye = button(say("look"), () => observe(isObserver ? -1 : view.node));
     eye.ariaPressed = String(isObserver);
     if (view.info.cluster || view.info.sentinels) buttons.push(eye);

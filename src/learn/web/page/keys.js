@@ -6,7 +6,7 @@ const SKIPS_PER_RUN = 60;
 
 /** Returns a function that presses one of the selected node's buttons. @param {RegExp} verbs */
 const nodeAction = (verbs) => () => {
-  const action = view.frame.actions.find(({ line }) => verbs.test(line));
+  const action = view.frame.actions.find(({ line, isEnabled }) => isEnabled && verbs.test(line));
   if (action) perform(action.line);
   else if (view.node < 0) note(say("chooseFirst"));
 };
@@ -74,8 +74,8 @@ function nextFailover() {
 }
 
 function nextBranch() {
-  const { branches, current, teaches } = view.info;
-  if (!teaches && branches.length > 1) switchBranch((current + 1) % branches.length);
+  const { branches, current } = view.info;
+  if (isFree() && branches.length > 1) switchBranch((current + 1) % branches.length);
 }
 
 function toggleView() {
@@ -177,7 +177,8 @@ function isUsedBy(key, target) {
     return figures().length < 2 || isLast || !isOnStage;
   }
   if (target === consoleInput) return consoleInput.value !== "" || /^(Escape|Arrow(Up|Down))$/.test(key);
-  if (/^(INPUT|SELECT)$/.test(target.tagName)) return target !== scrub;
+  if (target.tagName === "INPUT") return target !== scrub;
+  if (target.tagName === "SELECT") return /^(Arrow|Enter|Escape)/.test(key);
   if (target.tagName === "PRE") return /^(Arrow(Up|Down)|Home|End)$/.test(key);
   const isButton = /^(BUTTON|SUMMARY)$/.test(target.tagName) && !isTab && target.tabIndex >= 0;
   return isButton && (key === "Enter" || (key === " " && view.goal === null));
@@ -200,18 +201,34 @@ function actionOf(event) {
   return shortcuts().find(([name]) => name === key)?.[2];
 }
 
+/** Moves the focus to where typing belongs: the card's field, or else the console. */
+function focusForTyping() {
+  const focused = document.activeElement;
+  if (focused instanceof HTMLInputElement && focused !== scrub) return;
+  const field = $("lesson").hidden || consoleInput.value ? null : $("lesson").querySelector("input");
+  if (field) field.focus();
+  else openConsole();
+}
+
+/** Returns whether a key continues the line in the console. @param {KeyboardEvent} event */
+function continuesLine({ key, target }) {
+  if (consoleInput.value === "") return false;
+  return /^(.|Backspace)$/u.test(key) || (key === "Enter" && target === document.body);
+}
+
 document.addEventListener("keydown", (event) => {
   const isBrowsers = event.metaKey || (event.altKey && !event.ctrlKey) || event.isComposing;
   if (isBrowsers || !view.formed || document.querySelector("dialog[open]")) return;
+  const hasCtrl = event.ctrlKey && !event.altKey;
+  if (!hasCtrl && continuesLine(event)) return focusForTyping();
   const action = actionOf(event);
   if (action) {
     event.preventDefault();
     action();
-    return;
+  } else if (!hasCtrl && /^(\S|Process)$/u.test(event.key)) {
+    // As in the terminal, any other character begins a command. `Process` is an input method's key.
+    focusForTyping();
   }
-  // As in the terminal, a letter begins a command.
-  const isField = event.target !== scrub && /** @type {Element} */ (event.target).matches("input, select");
-  if (/^[a-z]$/i.test(event.key) && !event.ctrlKey && !isField) consoleInput.focus();
 });
 
 const KEY_CAPS = /** @type {Record<string, string>} */ ({

@@ -30,6 +30,7 @@ function follow(move) {
   view.figure = move.figure;
   if (move.hasMoved) {
     note("");
+    printText("");
     const { to, leastSpeed, speed } = move;
     view.goal = to > move.from ? { to, leastSpeed, speed, then: () => press(null) } : null;
     view.node = view.as = -1;
@@ -38,6 +39,7 @@ function follow(move) {
   }
   if (move.hasPassed && move.unsaved) note(say("unsaved", move.unsaved), true);
   seek(view.t);
+  holdCard();
 }
 
 /** @param {Piece[]} pieces */
@@ -171,6 +173,7 @@ drawLesson.takesFocus = false;
 
 /** Moves the focus to where Enter goes on. @param {Card} card */
 function focusLesson(card) {
+  if (consoleInput.value) return;
   const box = $("lesson");
   // On a touch screen, a focused field would cover the stage with a keyboard.
   const hasKeys = !matchMedia("(pointer: coarse)").matches;

@@ -111,7 +111,8 @@ async function receive(data) {
   const text = file ? await file.text() : (data?.getData("text") ?? "");
   const link = /^\S+#(\S*(run|src)=\S+)$/.exec(text.trim());
   if (link) visit(link[1]);
-  else if (text.trim()) openText(text, file?.name ?? "scenario");
+  else if (file || /^\s*(title\s*=|\[)/m.test(text)) openText(text, file?.name ?? "scenario");
+  else pasteLines(text);
 }
 
 document.addEventListener("dragover", (event) => event.preventDefault());
@@ -120,5 +121,7 @@ document.addEventListener("drop", (event) => {
   receive(event.dataTransfer);
 });
 document.addEventListener("paste", (event) => {
-  if (!(event.target instanceof HTMLInputElement)) receive(event.clipboardData);
+  if (event.target instanceof HTMLInputElement) return;
+  event.preventDefault();
+  receive(event.clipboardData);
 });

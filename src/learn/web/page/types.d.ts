@@ -157,7 +157,7 @@ interface Frame {
   advice: AdviceEntry[] | null;
   coach: Coach;
   /** The buttons of the selected node, with their lines for the console. */
-  actions: { label: string; line: string }[];
+  actions: { label: string; line: string; isEnabled: boolean }[];
 }
 
 interface Coach {

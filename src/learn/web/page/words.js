@@ -106,7 +106,7 @@ const WORDS = {
   h_timeline: ["A failover has a column for each phase, and a lane with the state of each host. Amber is doubt, and red is harm. The bar above shows the phases to scale. The columns are stretched, so that every event has room.", "故障转移的每个阶段占一列，每台主机的状态占一行。琥珀色表示怀疑，红色表示损害。上方的横条按真实比例显示各阶段；各列经过拉伸，好让每个事件都放得下。"],
   h_bar: ["The run bar at the bottom shows the whole run. A triangle is a step, amber is an outage, and red marks lost writes.", "底部的进度条显示整次运行。三角形是步骤，琥珀色是中断，红色表示写入丢失。"],
   h_try: ["Each change starts a new branch. The original run is kept, so you can compare them.", "你的每次操作都会产生一个新的分支。原来的运行会保留，可以互相对照。"],
-  h_keys: ["Letters go to the console. These keys work while it is empty.", "字母会输入到控制台。控制台为空时，可以使用这些按键。"],
+  h_keys: ["Typing goes to the console. These keys work while it is empty.", "键入的文字会进入控制台。控制台为空时，可以使用这些按键。"],
   keys: ["Keys", "按键"],
   k_play: ["Play or pause", "播放或暂停"],
   k_enter: ["Next moment, or go to the row", "下一个关键时刻，或跳到选中的行"],
