@@ -30,7 +30,6 @@ function follow(move) {
   view.figure = move.figure;
   if (move.hasMoved) {
     note("");
-    printText("");
     const { to, leastSpeed, speed } = move;
     view.goal = to > move.from ? { to, leastSpeed, speed, then: () => press(null) } : null;
     view.node = view.as = -1;
@@ -159,6 +158,7 @@ function drawLesson() {
     ...(card.report ? [button(say("replayLink"), share, "plain")] : []),
   ]);
   if (!hasChanged) return;
+  if (printed) printText("");
   body.scrollTop = $("talk").scrollTop = $("side").scrollTop = 0;
   const control = body.querySelector("[aria-pressed=true], input");
   for (const choice of body.querySelectorAll(".choice")) reveal(body, choice);
