@@ -113,6 +113,21 @@ fn advice_lasts_until_the_user_does_something_else() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_step_stays_open_while_its_command_fails() {
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).enter("kill n1 n2");
+    user.wait(7.0).enter("advise").until("┃ ▶ n");
+    let screen = user.screen();
+    let (_, step) = screen.lines().find_map(|row| row.split_once("┃ ▶ ")).expect("a step");
+    let (node, _) = step.split_once("> ").expect("a command");
+    // A connection that has subscribed refuses other commands.
+    user.enter(&format!("{node}> HELLO 2")).enter(&format!("{node}> SUBSCRIBE news"));
+    user.enter(step).sees(&format!("▶ {step}"));
+    user.enter(&format!("{node}> RESET")).enter(step).sees(&format!("✓ {step}"));
+}
+
+#[test]
 fn advice_ends_with_esc_or_a_rewind() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);

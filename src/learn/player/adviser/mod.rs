@@ -15,10 +15,12 @@ use crate::scenario::console::{checks, steps};
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
+use super::transcript::{CommandStatus, exchanges};
 use crate::analysis::advice::diagnosis::{Diagnosis, Stall};
 use crate::analysis::advice::directory::Directory;
+use crate::analysis::advice::rehearsal::RETRY;
 use crate::analysis::advice::{Advice, Case, advise};
-use engine::base::{Dur, Localized, SimTime, localized};
+use engine::base::{Dur, Lang, Localized, SimTime, localized};
 use engine::check::Book;
 use engine::rerun::Workers;
 use engine::service::Account;
@@ -114,6 +116,7 @@ impl AdviceQuestion {
             advice,
             tasks_done: 0,
             done_at: self.at,
+            retry_at: self.at,
             seen_at: self.at,
             seen_actions: self.actions,
             next_check: self.at + CHECK_INTERVAL,
@@ -156,6 +159,8 @@ pub(crate) struct Consultation {
     /// The number of tasks that are done, and when the last of them was.
     tasks_done: usize,
     done_at: SimTime,
+    /// When a refused command is worth typing again.
+    retry_at: SimTime,
     /// How far the run has been followed.
     seen_at: SimTime,
     seen_actions: usize,
@@ -171,19 +176,21 @@ impl Consultation {
             return false;
         }
         self.seen_at = world.now();
-        for (at, action) in past_actions(timeline).iter().skip(self.seen_actions) {
-            self.seen_actions += 1;
+        let actions = past_actions(timeline);
+        for (at, action) in actions.iter().skip(self.seen_actions) {
             if self.next_task().is_some_and(|task| task.is_done_by(action)) {
-                self.finish_task(*at);
+                match status_of(timeline, *at) {
+                    CommandStatus::Pending if self.seen_actions + 1 == actions.len() => break,
+                    CommandStatus::Pending | CommandStatus::Done => self.finish_task(*at),
+                    CommandStatus::Failed | CommandStatus::Refused => self.fail_task(*at),
+                }
             } else if steps::changes(action) {
                 return false;
             }
+            self.seen_actions += 1;
         }
         while self.next_task().is_some_and(|task| task.is_over(world, self.done_at)) {
             self.finish_task(world.now());
-        }
-        if self.next_task().is_some_and(|task| task.was_refused(world, self.done_at)) {
-            self.tasks_done -= 1;
         }
         if world.now() < self.next_check {
             return true;
@@ -209,6 +216,13 @@ impl Consultation {
     fn finish_task(&mut self, at: SimTime) {
         self.tasks_done += 1;
         self.done_at = at;
+    }
+
+    /// Leaves the step open. If the plan expects that, time runs before the next try.
+    fn fail_task(&mut self, at: SimTime) {
+        if matches!(self.tasks.get(self.tasks_done + 1), Some(PlanTask::Repeat(_))) {
+            self.retry_at = at + RETRY;
+        }
     }
 
     /// Returns whether this is the advice for the timeline's present moment.
@@ -240,8 +254,14 @@ pub(crate) fn follow(consultation: &mut Option<Consultation>, timeline: &Timelin
 /// it in the plan.
 pub(crate) fn needs_time(consultation: &mut Option<Consultation>, timeline: &Timeline) -> bool {
     follow(consultation, timeline);
-    let is_waiting = consultation.as_ref().is_some_and(|c| c.has_begun() && c.is_waiting());
-    is_waiting || super::pending::is_pending(timeline)
+    let is_waiting = |c: &Consultation| c.has_begun() && c.is_waiting() || c.seen_at < c.retry_at;
+    consultation.as_ref().is_some_and(is_waiting) || super::pending::is_pending(timeline)
+}
+
+/// Returns what has come of the user's action at this time.
+fn status_of(timeline: &Timeline, at: SimTime) -> CommandStatus {
+    let typed = exchanges(timeline, Lang::En).into_iter().find(|it| it.by_user && it.at == at);
+    typed.map_or(CommandStatus::Pending, |typed| typed.status)
 }
 
 /// Returns the times of the steps that change the run, including the user's actions so far.

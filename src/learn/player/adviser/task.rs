@@ -2,11 +2,9 @@
 
 use crate::analysis::advice::clauses::describe_wait;
 use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::rehearsal::RETRY;
 use crate::analysis::advice::remedy::{Condition, Remedy, RemedyStep};
 use crate::scenario::console::steps;
 use engine::base::{Dur, SimTime, tr};
-use engine::resp::Value;
 use engine::trace::HostId;
 use engine::world::{World, plan::Action};
 
@@ -99,15 +97,6 @@ impl PlanTask {
             PlanTask::Wait(condition) | PlanTask::Repeat(condition) => condition.holds_in(world),
             PlanTask::Sleep(time) => world.now() >= since + *time,
         }
-    }
-
-    /// Returns whether this task repeats a line that was typed at `since` and got an error, and it
-    /// is time to type it again.
-    pub fn was_refused(&self, world: &World, since: SimTime) -> bool {
-        let last_reply = world.replies.last().filter(|(at, ..)| *at >= since);
-        matches!(self, PlanTask::Repeat(_))
-            && world.now() >= since + RETRY
-            && matches!(last_reply, Some((.., Value::Error(_))))
     }
 
     pub fn describe(&self, directory: &Directory) -> String {
