@@ -10,9 +10,10 @@ use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::totals::{Takeover, Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Id, Lang, SimTime};
-use engine::check::{Cause as LossCause, ledger::LossCourse};
+use engine::check::Cause as LossCause;
+use engine::check::ledger::{LossCourse, WriterLoss};
 use engine::service::{Account, Reason, Refusal, Service};
-use engine::trace::{Event, Fact, HostId};
+use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::probe::view::{Observer, Opinion};
@@ -21,6 +22,8 @@ use engine::world::probe::view::{Observer, Opinion};
 const NOTICEABLE: Dur = Dur::secs(1);
 /// A failover that has not happened after this many timeouts is not going to.
 const TIMEOUTS_TO_GIVE_UP: u64 = 3;
+/// The writes that a client may have sent into a cut link, and that arrive when it is healed.
+const MAX_DELAYED_WRITES: u64 = 20;
 
 pub(in crate::learn::player::coach) struct Evidence<'a> {
     world: &'a World,
@@ -66,52 +69,54 @@ impl<'a> Evidence<'a> {
 
     pub fn has_used_replaced_master(&self) -> bool {
         let mut losses = self.totals.losses.iter().flat_map(|lost| &lost.by_writer);
-        let has_written = losses.any(|lost| {
-            lost.client.is_some()
-                && matches!(lost.loss.course, LossCourse::Stray { was_replaced: true, .. })
-        });
-        has_written && self.account.two_masters.iter().any(|time| time.in_reach >= NOTICEABLE)
+        losses.any(|WriterLoss { client, loss, writes }| {
+            // Any client writes to the old master until the sentinels announce the new one.
+            let announced = self.first_sentinel_event(Kind::Switch, loss.at);
+            client.is_some()
+                && matches!(loss.course, LossCourse::Stray { was_replaced: true, .. })
+                && writes.len() > MAX_DELAYED_WRITES
+                && announced.is_some_and(|at| at + NOTICEABLE <= loss.last_ack)
+        })
     }
 
     pub fn has_lost_write_without_death(&self) -> bool {
         let Some((at, cause)) = self.latest_loss() else { return false };
         // Deleting a key does not lose it.
-        if cause == LossCause::Deleted || self.has_lost_write_by_restart() {
-            return false;
-        }
-        if self.world.journal.in_force(at).any(|fault| fault.kind.stops_process()) {
-            return false;
-        }
-        let events = &self.world.trace.events;
-        let first = events.partition_point(|event| event.at + self.time_to_give_up() < at);
-        let is_death = |event: &Event| {
-            matches!(event.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. })
-        };
-        !events[first..].iter().take_while(|event| event.at <= at).any(is_death)
+        !matches!(cause, LossCause::Deleted | LossCause::EmptyRestart | LossCause::OldFile)
+            && self.dead_since(self.shortly_before(at)).is_empty()
     }
 
-    pub fn has_lost_write_by_restart(&self) -> bool {
-        matches!(self.latest_loss(), Some((_, LossCause::EmptyRestart | LossCause::OldFile)))
+    pub fn has_lost_data_by_one_restart(&self) -> bool {
+        let Some((at, LossCause::EmptyRestart)) = self.latest_loss() else { return false };
+        let mut dead = self.dead_since(self.shortly_before(at));
+        dead.retain(|&node| !self.is_sentinel(node));
+        dead.len() == 1
     }
 
     pub fn is_stopped_by_two_deaths(&self) -> bool {
-        let dead = self.world.node_hosts().filter(|&node| self.has_died(node));
-        self.unreplaced_master().is_some() && dead.count() <= 2
+        self.unreplaced_master().is_some_and(|(_, since)| self.dead_since(since).len() == 2)
     }
 
     pub fn is_death_ignored_by_sentinels(&self) -> bool {
-        let has_sentinel = self.live_sentinels().next().is_some();
-        has_sentinel && self.unreplaced_master().is_some_and(|it| !self.is_declared_down(it))
+        let Some((_, since)) = self.unreplaced_master() else { return false };
+        self.live_sentinels().next().is_some()
+            && self.first_sentinel_event(Kind::Odown, since).is_none()
     }
 
     pub fn is_master_declared_down_in_vain(&self) -> bool {
-        self.unreplaced_master().is_some_and(|master| self.is_declared_down(master))
+        let Some((master, since)) = self.unreplaced_master() else { return false };
+        // A failover that follows needs a moment.
+        let is_overdue = |at: SimTime| at + self.world.plan.detection_time() <= self.now();
+        self.is_declared_down(master)
+            && self.first_sentinel_event(Kind::Odown, since).is_some_and(is_overdue)
     }
 
     pub fn is_replaced_master_refusing(&self) -> bool {
+        let Some(latest) = self.totals.takeovers.last() else { return false };
         self.service.causes.iter().any(|cause| {
             cause.reason == Reason::Refuses(Refusal::TooFewReplicas)
-                && self.takeovers_from(cause.master).any(|it| self.is_isolated(cause.master, it.at))
+                && latest.from == self.world.names.host_name(cause.master)
+                && self.is_isolated(cause.master, latest.at)
         })
     }
 
@@ -154,33 +159,53 @@ impl<'a> Evidence<'a> {
         !self.world.isolating_faults(node, at).is_empty()
     }
 
-    /// A spare node that has never run is not dead.
-    fn has_died(&self, node: HostId) -> bool {
-        let has_run = self.world.plan.nodes[node.index()].start.is_by_itself()
-            || self.world.journal.entries.iter().any(|entry| entry.node == Some(node));
-        has_run && self.world.process(node).is_down()
+    /// Returns the earliest time at which a death may have led to something at `at`.
+    fn shortly_before(&self, at: SimTime) -> SimTime {
+        SimTime(at.0.saturating_sub(self.time_to_give_up().0))
+    }
+
+    /// Returns the nodes that have been dead at some time since then.
+    fn dead_since(&self, since: SimTime) -> BTreeSet<HostId> {
+        let mut dead = BTreeSet::new();
+        for event in &self.world.trace.events {
+            match event.fact {
+                Fact::Killed | Fact::Crashed | Fact::Exited { .. } => dead.insert(event.host),
+                Fact::Started { .. } if event.at < since => dead.remove(&event.host),
+                _ => continue,
+            };
+        }
+        dead
+    }
+
+    fn first_sentinel_event(&self, kind: Kind, since: SimTime) -> Option<SimTime> {
+        let events = &self.world.trace.events;
+        let later = &events[events.partition_point(|event| event.at < since)..];
+        let is_of_kind = |it: &&Event| matches!(&it.fact, Fact::Sentinel(it) if it.event == kind);
+        later.iter().find(is_of_kind).map(|event| event.at)
     }
 
     /// Returns a master that has been dead for longer than a failover takes, while nothing was
-    /// wrong but dead nodes.
-    fn unreplaced_master(&self) -> Option<HostId> {
-        let (cause, _) = self.account.open_outage()?.causes.iter().find(|(cause, span)| {
+    /// wrong but dead nodes, and since when.
+    fn unreplaced_master(&self) -> Option<(HostId, SimTime)> {
+        let (cause, span) = self.account.open_outage()?.causes.iter().find(|(cause, span)| {
             cause.reason == Reason::Down && !span.is_over && span.length() >= self.time_to_give_up()
         })?;
-        let since = SimTime(self.now().0 - self.time_to_give_up().0);
-        let mut faults = self.world.journal.during(since, self.now());
+        let mut faults = self.world.journal.during(self.shortly_before(self.now()), self.now());
         let has_only_deaths = faults.all(|fault| match fault.kind {
             FaultKind::Command => true,
             // A node that has just returned has had no time to help.
             kind => kind.stops_process() && fault.until > self.now(),
         });
-        has_only_deaths.then_some(cause.master)
+        has_only_deaths.then_some((cause.master, span.from))
+    }
+
+    fn is_sentinel(&self, node: HostId) -> bool {
+        self.world.plan.nodes.get(node.index()).is_some_and(|node| node.sentinel.is_some())
     }
 
     fn live_sentinels(&self) -> impl Iterator<Item = HostId> {
-        let is_sentinel = |node: HostId| self.world.plan.nodes[node.index()].sentinel.is_some();
         let nodes = self.world.node_hosts();
-        nodes.filter(move |&node| is_sentinel(node) && !self.world.process(node).is_down())
+        nodes.filter(|&node| self.is_sentinel(node) && !self.world.process(node).is_down())
     }
 
     /// Returns whether a sentinel has marked the master as ODOWN.

@@ -213,6 +213,77 @@ mod tests {
         assert_eq!(surprises(|challenge| challenge.near_miss, false), [""; 0]);
     }
 
+    /// Part of a challenge's title, and steps that leave some of its traces without doing it.
+    const LOOKALIKES: &[(&str, &[TypedStep])] = &[
+        ("dead master replaced", &[("n4> CLUSTER FAILOVER", 2), ("kill n1", 8)]),
+        ("dead master replaced", &[("cut n1", 10)]),
+        ("with no outage", &[("pause n1", 10)]),
+        ("only two nodes", &[("kill n1 n2 n6", 1), ("start n6", 17)]),
+        (
+            "only two nodes",
+            &[("n4> CONFIG SET cluster-replica-no-failover yes", 0), ("kill n1", 16)],
+        ),
+        ("without killing", &[("n1> FLUSHALL", 2)]),
+        ("without killing", &[("n6> SHUTDOWN NOSAVE", 16), ("cut n1 app", 12)]),
+        ("two masters", &[("pause n1", 10), ("resume n1", 3)]),
+        ("loss of a zone", &[("n5> CLUSTER REPLICATE n1", 8), ("power-loss n1", 12)]),
+        (
+            "loss of a zone",
+            &[
+                ("n5> CLUSTER REPLICATE n1", 8),
+                ("kill n1 n4", 1),
+                ("n5> CLUSTER FAILOVER FORCE", 12),
+            ],
+        ),
+        ("do nothing", &[("kill n1 n2 n3", 16), ("kill s1 s2", 8)]),
+        ("do nothing", &[("kill n1 s1 s2 s3", 16)]),
+        (
+            "but not replaced",
+            &[
+                ("kill s1", 0),
+                ("s2> SENTINEL SET mymaster QUORUM 3", 0),
+                ("s3> SENTINEL SET mymaster QUORUM 3", 0),
+                ("kill n1", 16),
+                ("s2> SENTINEL SET mymaster QUORUM 2", 8),
+            ],
+        ),
+        ("restarting one node", &[("restart n1 n2 n3", 3)]),
+        ("restarting one node", &[("n1> SAVE", 1), ("restart n1", 3)]),
+        ("Keep app writing", &[("cut n1", 7), ("heal", 15)]),
+        ("Keep app writing", &[("cut n1", 10), ("heal", 15)]),
+        ("Keep app writing", &[("s1> SENTINEL FAILOVER mymaster", 15)]),
+        ("Keep app writing", &[("cut n1 from s1 s2 s3", 15)]),
+        (
+            "refuse app's writes",
+            &[("n1> CONFIG SET min-replicas-to-write 1", 0), ("cut n1", 13), ("heal", 10)],
+        ),
+        (
+            "refuse app's writes",
+            &[
+                ("cut n1", 10),
+                ("heal", 20),
+                ("n2> CONFIG SET replica-priority 0", 0),
+                ("n3> CONFIG SET replica-priority 0", 11),
+                ("s1> SENTINEL FAILOVER mymaster", 5),
+                ("n1> CONFIG SET min-replicas-to-write 5", 2),
+            ],
+        ),
+    ];
+
+    #[test]
+    fn a_challenge_is_earned_only_by_its_deed() {
+        let mut earned = Vec::new();
+        for &(title, steps) in crate::support::sweep::every(5, LOOKALIKES) {
+            for (sandbox, all) in SANDBOXES {
+                let index = all.iter().position(|challenge| challenge.title.en.contains(title));
+                if index.is_some_and(|index| reached_by(sandbox, steps).contains(&index)) {
+                    earned.push((title, steps));
+                }
+            }
+        }
+        assert!(earned.is_empty(), "{earned:?}");
+    }
+
     #[test]
     fn no_challenge_is_reached_by_waiting() {
         for (sandbox, _) in SANDBOXES {

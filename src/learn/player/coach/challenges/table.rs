@@ -123,7 +123,7 @@ pub(super) const SENTINEL: &[Challenge] = &[
              before the sentinels notice?",
             "这里的数据不写盘。如果哨兵还没察觉，主节点就回来了，从节点会复制到什么？",
         ),
-        is_reached: |run| run.has_lost_write_by_restart(),
+        is_reached: |run| run.has_lost_data_by_one_restart(),
         solution: &[("restart n1", 3)],
         near_miss: &[("kill n1", 10), ("start n1", 3)],
         needs_zones: false,
