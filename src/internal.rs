@@ -45,6 +45,7 @@ pub mod lab {
 }
 
 pub mod lesson {
+    pub use crate::scenario::lesson::assignment::Assignment;
     pub use crate::scenario::lesson::course::{CORE_SIGN, is_core, next_core, section_of};
     pub use crate::scenario::lesson::glossary::{GLOSSARY, Term};
     pub use crate::scenario::lesson::staging::{Bug, Dial};
@@ -94,6 +95,7 @@ pub mod limits {
 }
 
 pub mod player {
+    pub use crate::learn::player::path::solution_lines;
     pub use crate::learn::player::transcript::transcript;
 }
 

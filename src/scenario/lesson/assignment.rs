@@ -1,10 +1,11 @@
 //! An exercise as one learner gets it, and the check of an answer. The terminal, the page and
 //! `lessons --check` all use [`Assignment::check`].
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::exam::{formed_at, replay};
-use super::goal::{GoalResult, all_met, check_all};
+use super::goal::{Goal, GoalResult, all_met, ask_again, check_all};
 use super::harm::{EndedRun, needless_harm};
 use super::incident::{Fault, Pool};
 use super::{Exercise, Lesson, Text};
@@ -13,7 +14,7 @@ use engine::params::ignored_in_command;
 use engine::world::plan::{Action, Plan, Step};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Assignment {
+pub struct Assignment {
     pub exercise: Exercise,
     /// The faults that the seed has drawn. `exercise` has their steps, hints and solutions.
     pub faults: Vec<Fault>,
@@ -39,7 +40,7 @@ impl Assignment {
     }
 
     /// Returns for each hint of the exercise the index of the fault that it is about, if any.
-    pub fn hint_topics(&self) -> Vec<Option<usize>> {
+    pub(crate) fn hint_topics(&self) -> Vec<Option<usize>> {
         let mut topics = Vec::new();
         for (i, fault) in self.faults.iter().enumerate() {
             topics.extend(fault.hints.iter().map(|_| Some(i)));
@@ -49,20 +50,33 @@ impl Assignment {
     }
 
     /// Converts the actions of a timeline to steps, whose times count from the formation.
-    pub fn steps_of(&self, actions: &[(SimTime, Action)]) -> Vec<Step> {
+    pub(crate) fn steps_of(&self, actions: &[(SimTime, Action)]) -> Vec<Step> {
         let formed = formed_at(&self.plan, self.seed);
         let step = |(at, action): &(SimTime, Action)| Step::new(at.since(formed), action.clone());
         actions.iter().map(step).collect()
     }
 
+    /// Returns when to check an answer that is handed in at `now`. Its last command gets as much
+    /// time to take effect as the last command of the solution.
+    pub(crate) fn check_time(&self, answer: &[Step], now: Dur) -> Dur {
+        let Exercise { end, pause, solution, .. } = &self.exercise;
+        let last = |steps: &[Step]| steps.last().map_or(*pause, |step| step.at);
+        now.max(*end + last(answer).saturating_sub(last(solution)))
+    }
+
+    /// Returns whether the run with an answer meets these goals instead of the exercise's.
+    pub(crate) fn meets(&self, goals: &[Goal], answer: &[Step], now: Dur) -> bool {
+        goals.is_empty() || all_met(&self.results_of(goals, &self.run(answer, now)))
+    }
+
     /// Checks only the exercise's own goals.
-    pub fn check_goals(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
+    pub(crate) fn check_goals(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
         self.own_results(&self.run(answer, now))
     }
 
     /// Checks an answer at the end of the exercise or at `now`, whichever is later. If it meets the
     /// exercise's own goals, one more result says whether it has done needless harm.
-    pub fn check(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
+    pub(crate) fn check(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
         let run = self.run(answer, now);
         let mut results = self.own_results(&run);
         let at = self.exercise.end.max(now);
@@ -77,8 +91,24 @@ impl Assignment {
         results
     }
 
+    /// A goal about a node's reply means the reply to the exercise's own last command to that node,
+    /// if it has one. The learner may have acted since, so a copy of the run gets it again.
+    fn results_of(&self, goals: &[Goal], run: &EndedRun) -> Vec<GoalResult> {
+        let mut world = Cow::Borrowed(&run.world);
+        for node in goals.iter().flat_map(Goal::replying_nodes) {
+            let is_measuring = |step: &&Step| {
+                step.at > self.exercise.pause
+                    && matches!(&step.action, Action::Command { node: to, .. } if to == node)
+            };
+            if let Some(step) = self.exercise.steps.iter().rfind(is_measuring) {
+                ask_again(world.to_mut(), &step.action);
+            }
+        }
+        check_all(goals, &world, &run.book, &[])
+    }
+
     fn own_results(&self, run: &EndedRun) -> Vec<GoalResult> {
-        let mut results = check_all(&self.exercise.goals, &run.world, &run.book, &[]);
+        let mut results = self.results_of(&self.exercise.goals, run);
         if !self.faults.is_empty() {
             results.push(self.repair_result(run));
         }
@@ -89,7 +119,7 @@ impl Assignment {
     fn repair_result(&self, run: &EndedRun) -> GoalResult {
         let mut repaired = Vec::new();
         for (i, fault) in self.faults.iter().enumerate() {
-            if all_met(&check_all(&fault.goals, &run.world, &run.book, &[])) {
+            if all_met(&self.results_of(&fault.goals, run)) {
                 repaired.push(i);
             }
         }

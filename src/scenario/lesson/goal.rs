@@ -110,6 +110,20 @@ impl Goal {
         Goal { expect: vec![expect], ..Goal::default() }
     }
 
+    /// Returns the nodes whose last reply the goal reads.
+    pub(super) fn replying_nodes(&self) -> Vec<&str> {
+        let mut nodes = Vec::new();
+        if let Some(Measure::Reply { node, .. }) = &self.number {
+            nodes.push(node.as_str());
+        }
+        for expect in &self.expect {
+            if let Expect::Reply { node, .. } = expect {
+                nodes.push(node);
+            }
+        }
+        nodes
+    }
+
     fn check(&self, world: &World, book: &Book, printed: &[String]) -> GoalResult {
         let at = world.now().since(world.formed_at.unwrap_or_default());
         let mut number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
@@ -150,6 +164,16 @@ impl Goal {
     }
 }
 
+/// Sends a command on a new connection, because the learner may have left MULTI or SUBSCRIBE open.
+/// Forgets the node's earlier replies, so that none is taken for the reply to this command.
+pub(super) fn ask_again(copy: &mut World, command: &Action) {
+    if let Some(host) = command.node().and_then(|node| copy.host(node)) {
+        copy.ask(host, &["QUIT"]);
+        copy.replies.retain(|(_, from, ..)| *from != host);
+    }
+    copy.act(command);
+}
+
 impl Asks {
     fn holds(&self, world: &World) -> bool {
         let reply = self.reply(world.clone());
@@ -159,10 +183,10 @@ impl Asks {
 
     fn reply(&self, mut copy: World) -> String {
         let known = copy.trace.events.len();
-        copy.act(&self.command);
+        ask_again(&mut copy, &self.command);
         let sent = known..copy.trace.events.len();
         copy.run_for(TIME_TO_REPLY);
-        let reply = copy.trace.events[sent].iter().find_map(|event| match &event.fact {
+        let reply = copy.trace.events[sent].iter().rev().find_map(|event| match &event.fact {
             Fact::Command { reply, .. } => Some(reply.to_string()),
             _ => None,
         });

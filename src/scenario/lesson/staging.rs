@@ -120,6 +120,8 @@ pub struct Mistake {
     pub steps: Vec<Step>,
     /// Part of a console line by which to recognise it. `None` compares the steps.
     pub like: Option<String>,
+    /// What `why` says has happened.
+    pub facts: Vec<Goal>,
     pub why: Text,
 }
 

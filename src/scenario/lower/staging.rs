@@ -218,6 +218,7 @@ impl Lower {
         Mistake {
             steps,
             like: table.like.clone(),
+            facts: table.check.iter().map(|check| self.goal(check)).collect(),
             why: self.text(table.why.as_ref(), &spanned.span(), "why"),
         }
     }

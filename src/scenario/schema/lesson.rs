@@ -85,7 +85,7 @@ table! {
     points: Words = POINTERS, "nothing", "What the stage highlights.";
     pause: Option<Spanned<Time>> = TIME, "0s", "When the run waits for the learner.";
     blind: bool = "true or false", "false", "Whether the stage shows only what the learner has asked a node.";
-    end: Option<Spanned<Time>> = TIME, "required", "When the result is checked.";
+    end: Option<Spanned<Time>> = TIME, "required", "When the result of the `solution` is checked. An answer that ends later is checked that much later.";
     step: Vec<Spanned<Step>> = "tables", "none", "Steps that happen without the learner; see `[[step]]`.";
     check: Vec<Spanned<Check>> = "tables", "required without `incident`", "What must hold at the end; see `check`.";
     solution: Vec<Spanned<Step>> = "tables", "required without `incident`", "Steps that solve it; see `[[step]]`.";

@@ -104,8 +104,9 @@ table! {
 table! {
     Mistake = "[[lesson.exercise.mistake]]", "An obvious approach that must fail the checks.";
     step: Vec<Spanned<Step>> = "tables", "required", "Its steps; see `[[step]]`.";
-    why: Option<Spanned<Text>> = TEXTS, "required", "Why it fails. Shown to a learner who took these steps and misses the same goals.";
+    why: Option<Spanned<Text>> = TEXTS, "required", "Why it fails. Shown to a learner who took these steps in time, got the same errors and misses the same goals.";
     like: Option<String> = "text", "none", "Instead of these very steps, any console line that contains this text counts.";
+    check: Vec<Spanned<Check>> = "tables", "none", "What must also hold in the learner's run for `why` to be true; see `check`.";
 }
 
 /// A [`Notch`], or only its value.

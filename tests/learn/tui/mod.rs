@@ -5,6 +5,7 @@
 mod advice;
 mod coach;
 mod console;
+mod exercises;
 mod futures;
 mod keys;
 mod lesson;

@@ -24,6 +24,8 @@ pub(crate) enum LessonInput {
     Type(String),
     /// Turn the dial to one of its values.
     Turn(usize),
+    /// Check the exercise, whatever Enter would do.
+    Check,
     Hint,
     /// Go to the exercise, or start it again.
     Exercise,

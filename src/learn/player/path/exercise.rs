@@ -155,6 +155,7 @@ impl LessonPath {
         }
         let request = match input {
             LessonInput::Enter => self.request_of_enter(attempt),
+            LessonInput::Check => ExerciseRequest::Check,
             LessonInput::Hint => ExerciseRequest::Hint,
             LessonInput::Skip => ExerciseRequest::GiveUp,
             _ => return,
@@ -182,10 +183,10 @@ impl LessonPath {
     }
 
     fn check_exercise(&mut self, attempt: ExerciseAttempt<'_>) {
-        let end = self.assignment.exercise.end.max(attempt.now);
         let answer = self.assignment.steps_of(attempt.actions);
         let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
         let outcome = judge(&self.assignment, attempt, earlier);
+        let end = outcome.checked_at;
         let has_passed = all_met(&outcome.results);
         self.exercise.repaired = repaired_faults(&outcome.results);
         if has_passed || !self.exercise.has_passed {

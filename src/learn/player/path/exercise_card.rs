@@ -50,13 +50,17 @@ impl LessonPath {
                 "要把命令发给 {node}，在前面写上它的名字：`{node}> PING`。另见 `help`。"
             ));
         }
-        let enter = match self.request_of_enter(attempt) {
+        let request = self.request_of_enter(attempt);
+        let enter = match request {
             ExerciseRequest::Check => words::CHECK,
             ExerciseRequest::Hint => words::GET_HINT,
             ExerciseRequest::Solution => words::GET_SOLUTION,
             ExerciseRequest::GiveUp => words::GIVE_UP,
         };
         card.button(LessonInput::Enter, enter.get(lang));
+        if !matches!(request, ExerciseRequest::Check) {
+            card.button(LessonInput::Check, words::CHECK.get(lang));
+        }
         card.button(LessonInput::Exercise, words::START_OVER.get(lang));
     }
 
@@ -101,11 +105,19 @@ impl LessonPath {
         card.heading = words::NOT_YET.get(lang).into();
         card.cue.only_typed = !attempt.actions.is_empty();
         if let Some(comment) = self.comment_on_failure(outcome, attempt, lang) {
-            card.text(comment, Ink::Voice);
+            card.text(&comment, Ink::Voice);
         }
-        let enter = if attempt.actions.is_empty() { words::CONTINUE } else { words::TRY_AGAIN };
+        let enter = if outcome.in_time.is_some() {
+            words::GO_BACK
+        } else if attempt.actions.is_empty() {
+            words::CONTINUE
+        } else {
+            words::TRY_AGAIN
+        };
         card.button(LessonInput::Enter, enter.get(lang));
-        if outcome.is_repeated {
+        if outcome.is_out_of_time {
+            card.text(words::OUT_OF_TIME.get(lang), Ink::Text);
+        } else if outcome.is_repeated && outcome.in_time.is_none() {
             card.aside(words::STILL_COUNT.get(lang));
         }
         card.button(LessonInput::Exercise, words::START_OVER.get(lang));
@@ -117,28 +129,33 @@ impl LessonPath {
         outcome: &CheckResult,
         attempt: ExerciseAttempt<'_>,
         lang: Lang,
-    ) -> Option<&str> {
-        Some(if let Some(mistake) = outcome.mistake {
+    ) -> Option<String> {
+        let comment = if outcome.in_time.is_some() {
+            words::TOO_LATE.get(lang)
+        } else if let Some(mistake) = outcome.mistake {
             self.assignment.exercise.mistakes[mistake].why.get(lang)
         } else if outcome.is_harmful() {
             words::UNDO_HARM.get(lang)
         } else if attempt.actions.is_empty() {
             words::NOTHING_DONE.get(lang)
         } else {
-            self.assignment.exercise.hints[self.current_hint()?].get(lang)
-        })
+            // A hint does not say what went wrong, so it must not look like it did.
+            return Some(self.numbered_hint(self.current_hint()?, lang));
+        };
+        Some(comment.into())
     }
 }
 
-/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
-pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
+/// Returns the console lines that carry out `steps` in a run that has paused at `now`. They never
+/// go back in time, so they can also be typed later.
+pub fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
     let mut lines = Vec::new();
     for step in steps {
         if step.at > now {
-            now = step.at;
-            let exact = seconds(now.0 as i64, 6);
+            let exact = seconds(step.at.saturating_sub(now).0 as i64, 6);
             let time = exact.trim_start_matches('+').trim_end_matches('0').trim_end_matches('.');
-            lines.push(format!("go {time}"));
+            lines.push(format!("sleep {time}"));
+            now = step.at;
         }
         lines.push(steps::with_names(&steps::line(&step.action)));
     }

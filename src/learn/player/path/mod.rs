@@ -35,7 +35,8 @@ pub(crate) use self::card::{Card, CardBlock, CardChoice, LessonInput, TextPiece}
 use self::dial::DialState;
 pub(crate) use self::exercise::ExerciseAttempt;
 use self::exercise::ExerciseState;
-pub(crate) use self::exercise_card::{goal_line, solution_lines};
+pub(crate) use self::exercise_card::goal_line;
+pub use self::exercise_card::solution_lines;
 pub use self::question::Reply;
 pub(crate) use self::report::ExamReport;
 pub(crate) use self::stop_card::title;

@@ -46,6 +46,10 @@ fn typed(assignment: &Assignment, lines: &str) -> Vec<Step> {
             }
             continue;
         }
+        if let Some(time) = line.strip_prefix("sleep ") {
+            now += Dur(console::parse_time(time).expect(line) as u64);
+            continue;
+        }
         match console::parse(line, &assignment.plan, 0).expect(line) {
             Request::GoTo(time) => now = Dur(console::parse_time(&time).expect(line) as u64),
             Request::Do(all) => steps.extend(all.into_iter().map(|action| Step::new(now, action))),

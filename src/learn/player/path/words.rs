@@ -38,6 +38,7 @@ localized! {
     FIX: "fix it", "去修复";
     TRY_ANOTHER: "try another fix", "换一种改法";
     TRY_AGAIN: "add to your commands", "接着操作";
+    GO_BACK: "go back, and run them in time", "回到开头，及时执行";
     CHECK: "check", "检查";
     GET_HINT: "get a hint", "看提示";
     GET_SOLUTION: "see the solution", "看答案";
@@ -57,6 +58,11 @@ localized! {
     NOTHING_DONE: "This is what happens if you do nothing.", "什么都不做，结果就是这样。";
     UNDO_HARM: "The goals are met, but at too high a price. Undo that, or start over.",
         "目标达成了，但代价太大。请撤销这个操作，或者重新开始。";
+    TOO_LATE: "Your commands are right, but they came too late. At the start of the exercise, they \
+        solve it.",
+        "命令是对的，但来得太晚了。同样的命令在练习开始时执行，就能完成练习。";
+    OUT_OF_TIME: "By now, even the solution would fail. Start over to turn back the clock.",
+        "到了这个时刻，连参考答案也来不及了。请重新开始，让时间回到起点。";
     STILL_COUNT: "Your commands so far still count, unless you start over.",
         "除非重新开始，之前输入的命令仍然有效。";
 }

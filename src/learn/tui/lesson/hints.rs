@@ -70,7 +70,8 @@ fn remove_back_key(keys: &mut Vec<KeyHint>) {
 
 fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     let mut keys = Vec::new();
-    for button in &player.card.buttons {
+    // Enter checks whenever the result may have changed.
+    for button in player.card.buttons.iter().filter(|it| it.input != LessonInput::Check) {
         keys.push(KeyHint { key: key_of(&button.input), label: button.label.clone() });
     }
     if player.has_next_page()

@@ -323,7 +323,7 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 // ---- lessons, which src/learn/player/path/card.rs documents ------------------------------------------
 
 type Input =
-  | "enter" | "back" | "skip" | "hint" | "exercise" | "core" | "save"
+  | "enter" | "back" | "skip" | "check" | "hint" | "exercise" | "core" | "save"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {
