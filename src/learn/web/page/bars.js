@@ -4,9 +4,10 @@
 const SLOTS = 16384;
 /** The font size of the labels along a map, in pixels. */
 const SCALE_SIZE = 11;
-/** The widths in the lens of a neighbouring slot, and of each node that has keys of the subject. */
+/** The widths in the lens of a neighbouring slot, and of a node that has keys of the subject. */
 const LENS_CELL = 50;
-const LENS_PART = 116;
+const LEAST_LENS_PART = 116;
+const LENS_GAP = 3;
 
 /** @param {number} part */
 const percent = (part) => `${(100 * part).toFixed(3)}%`;
@@ -132,19 +133,19 @@ function drawWrites(box, maps, writes) {
   }
 }
 
-/** @param {SlotLens} lens @param {LensCell} cell */
-function lensCell(lens, { slot, owner, fill, believed }) {
+/** @param {SlotLens} lens @param {LensCell} cell @param {number} partWidth */
+function lensCell(lens, { slot, owner, fill, believed }, partWidth) {
   const isSubject = slot === lens.slot;
   const holders = el("div", { className: "holders" });
   for (const { holder, keys } of isSubject && !lens.believer ? lens.parts : []) {
     const lines = keys.map((key) => el("span", {}, key));
-    holders.append(el("div", {}, slotArea(fill, holder, LENS_PART), ...lines));
+    holders.append(el("div", {}, slotArea(fill, holder, partWidth), ...lines));
   }
   if (!holders.childElementCount) {
-    const area = slotArea(fill, owner, isSubject ? LENS_PART : LENS_CELL);
+    const area = slotArea(fill, owner, isSubject ? partWidth : LENS_CELL);
     holders.append(el("div", {}, area, believed ? inked(believed) : ""));
   }
-  const width = isSubject ? LENS_PART * holders.childElementCount : LENS_CELL;
+  const width = isSubject ? partWidth * holders.childElementCount : LENS_CELL;
   const look = { className: isSubject ? "cell subject" : "cell", "--width": `${width}px` };
   return el("div", look, el("span", {}, String(slot)), holders);
 }
@@ -156,14 +157,17 @@ function drawLens(lens) {
   if (!lens) return;
   const width = box.clientWidth;
   render(box, [lens, width], () => {
-    const subject = LENS_PART * (lens.believer ? 1 : Math.max(1, lens.parts.length));
+    // Keys of one slot often differ only at their ends, so these must not be cut off.
+    const keys = lens.parts.flatMap((part) => part.keys);
+    const partWidth = Math.max(LEAST_LENS_PART, ...keys.map((key) => textWidth(key, 12) + 16));
+    const subject = partWidth * (lens.believer ? 1 : Math.max(1, lens.parts.length));
     const room = width - subject - textWidth(lens.believer, SCALE_SIZE, 600);
-    const reach = Math.max(1, Math.floor(room / LENS_CELL / 2));
+    const reach = Math.max(1, Math.floor(room / (LENS_CELL + LENS_GAP) / 2));
     const near = lens.cells.filter((cell) => Math.abs(cell.slot - lens.slot) <= reach);
     const believer = lens.believer ? el("b", {}, lens.believer) : "";
     return [
       el("h3", { className: "part" }, ...titleParts(lens.name, lens.title, width)),
-      el("div", { className: "cells" }, believer, ...near.map((cell) => lensCell(lens, cell))),
+      el("div", { className: "cells" }, believer, ...near.map((cell) => lensCell(lens, cell, partWidth))),
     ];
   });
 }

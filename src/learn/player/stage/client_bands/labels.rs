@@ -59,7 +59,7 @@ impl Scene<'_> {
         let parts = self.harm_parts(clients, harm);
         let mut forms = Vec::new();
         if is_open {
-            forms.push(tr!(self.lang, "{} so far", "至今 {}", parts.join(" · ")));
+            forms.push(tr!(self.lang, "{} so far", "累计{}", parts.join(" · ")));
         }
         forms.push(parts.join(" · "));
         for count in (1..parts.len()).rev() {
@@ -80,37 +80,37 @@ impl Scene<'_> {
         let dropped = requests.dropped;
         let is_about_reads = self.is_about_reads(clients);
         let fail = |count: u64| match count {
-            1 => tr!(lang, "1 fails", "1 失败"),
-            _ => tr!(lang, "{count} fail", "{count} 失败"),
+            1 => tr!(lang, "1 fails", "失败 1"),
+            _ => tr!(lang, "{count} fail", "失败 {count}"),
         };
         let writes = if clients.iter().all(|&it| waits_for_replicas(self.client_spec(it))) {
-            tr!(lang, "{failed} unconfirmed", "{failed} 未确认")
+            tr!(lang, "{failed} unconfirmed", "未确认 {failed}")
         } else if is_about_reads {
-            tr!(lang, "writes: {}", "写入 {}", fail(failed))
+            tr!(lang, "writes: {}", "写入{}", fail(failed))
         } else {
             fail(failed)
         };
         let reads = if is_about_reads {
             fail(failed_reads)
         } else {
-            tr!(lang, "reads: {}", "读取 {}", fail(failed_reads))
+            tr!(lang, "reads: {}", "读取{}", fail(failed_reads))
         };
         let lost_writes = if is_about_reads {
-            tr!(lang, "writes: {lost} lost", "写入 {lost} 丢失")
+            tr!(lang, "writes: {lost} lost", "写入丢失 {lost}")
         } else {
-            tr!(lang, "{lost} lost", "{lost} 丢失")
+            tr!(lang, "{lost} lost", "丢失 {lost}")
         };
         let mut parts = vec![
             (lost, lost_writes),
-            (at_risk, tr!(lang, "{at_risk} at risk", "{at_risk} 可能丢失")),
-            (stale, tr!(lang, "{stale} stale", "{stale} 读到旧值")),
+            (at_risk, tr!(lang, "{at_risk} at risk", "可能丢失 {at_risk}")),
+            (stale, tr!(lang, "{stale} stale", "读到旧值 {stale}")),
         ];
         if is_about_reads {
             parts.extend([(failed_reads, reads), (failed, writes)]);
         } else {
             parts.extend([(failed, writes), (failed_reads, reads)]);
         }
-        parts.push((dropped, tr!(lang, "{dropped} dropped", "{dropped} 未发出")));
+        parts.push((dropped, tr!(lang, "{dropped} dropped", "未发出 {dropped}")));
         parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
     }
 }

@@ -222,7 +222,7 @@ impl Scene<'_> {
         let mut losses = bands.filter(|(band, _)| band.tone == Tone::Harm).peekable();
         let is_shown =
             losses.peek().is_some() && losses.all(|(_, stop)| *stop >= Some(*afterwards));
-        (!is_shown).then(|| tr!(self.lang, "{count} lost", "{count} 丢失"))
+        (!is_shown).then(|| tr!(self.lang, "{count} lost", "丢失 {count}"))
     }
 
     /// Replaces the middle of a long lane with one band.

@@ -392,7 +392,9 @@ impl Scene<'_> {
                 let time = format_clock(self.relative(healed));
                 word = tr!(self.lang, "{word} until {time}", "{time} 前{word}");
             }
-            let longer = band.label.forms.iter().map(|form| format!("{word}{AND}{form}"));
+            let longer = band.label.forms.iter().map(|form| {
+                if form.is_empty() { word.clone() } else { format!("{word}{AND}{form}") }
+            });
             band.label.forms = longer.chain(band.label.forms.iter().cloned()).collect();
         }
         bands
