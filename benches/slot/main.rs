@@ -6,7 +6,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // it measures real time
 
-// The keys and the stopwatch of `slotscope slot --bench`.
+// The keys and the stopwatch of `slotscope bench`.
 #[allow(dead_code)]
 #[path = "../../src/keys/bench/timing.rs"]
 mod timing;

@@ -32,9 +32,19 @@ fn names() -> Vec<String> {
     Vec::from_iter(BTreeSet::from_iter(library::short_names(library::paths())))
 }
 
+/// Returns the names of the lessons without their numbers, such as `hash-tags`.
+fn lessons() -> Vec<String> {
+    let names = library::names_in("lessons");
+    names.iter().filter_map(|name| Some(name.split_once('-')?.1.into())).collect()
+}
+
 /// Adds the names of the scenarios to a command and its subcommands.
 fn with_names(command: Command) -> Command {
     let command = command.mut_subcommands(with_names);
+    if command.get_name() == "learn" {
+        return command
+            .mut_arg("lesson", |it| it.value_parser(PossibleValuesParser::new(lessons())));
+    }
     let Some(id) = scenario_argument(&command).map(String::from) else { return command };
     command.mut_arg(id, |file| file.value_parser(PossibleValuesParser::new(names())))
 }
@@ -74,6 +84,8 @@ fn fish() -> String {
     let commands = commands.join(" ");
     format!(
         "{text}complete -c slotscope -n \"__fish_slotscope_using_subcommand {commands}\" -a \
-         \"{names}\" -d scenario\n"
+         \"{names}\" -d scenario\n\
+         complete -c slotscope -n \"__fish_slotscope_using_subcommand learn\" -a \"{}\" -d lesson\n",
+        lessons().join(" ")
     )
 }

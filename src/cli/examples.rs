@@ -5,10 +5,12 @@ use engine::base::{Localized, localized, tr};
 /// Each row has a command's name, the arguments of an example, and what that does.
 #[rustfmt::skip]
 const EXAMPLES: &[(&str, &str, Localized)] = &[
-    ("slotscope", "play 1", localized("Learn how a cluster works", "学习集群的工作原理")),
+    ("slotscope", "learn", localized("Learn how a cluster works", "学习集群的工作原理")),
     ("slotscope", "lab failover --sweep cluster-node-timeout=2s,15s", localized("Experiment: compare two timeouts", "做实验：比较两个超时时间")),
-    ("slotscope", "slot --bench", localized("Benchmark slot hashing", "测试槽哈希的速度")),
-    ("play", "play 1", localized("Take the first lesson", "学习第一课")),
+    ("slotscope", "bench", localized("Benchmark slot hashing", "测试槽哈希的速度")),
+    ("learn", "learn", localized("Start the course, or go on where you left off", "开始学习，或接着上次继续")),
+    ("learn", "learn 5.3.3", localized("Open the lesson on a section of the chapter", "打开与教材某一小节对应的课")),
+    ("learn", "learn hash tags", localized("Find a lesson by its topic", "按主题查找课程")),
     ("play", "play failover", localized("Watch a failover, rewind it, and type faults such as `kill n2`", "观看故障转移，可以回退，也可以输入 `kill n2` 这样的故障")),
     ("play", "play failover --sweep cluster-node-timeout=2s,15s", localized("Compare two settings on one clock", "在同一个时钟上比较两种设置")),
     ("lessons", "lessons", localized("List the lessons", "列出课程")),
@@ -37,7 +39,8 @@ const EXAMPLES: &[(&str, &str, Localized)] = &[
     ("merge", "lab merge part1 part2 --html report.html", localized("Write their report as a web page", "把它们的报告写成网页")),
     ("slot", "slot user:1000 '{user:1000}:cart'", localized("Compute the slots of keys", "计算键所在的槽")),
     ("slot", "slot --keys keys.txt --masters 5", localized("See how a list of keys spreads over five masters", "查看一批键在五个主节点上的分布")),
-    ("slot", "slot --bench --keys keys.txt", localized("Time the hashing of your keys", "用自己的键测试哈希速度")),
+    ("bench", "bench", localized("Time the hashing of a typical mix of keys", "用典型的混合键测试哈希速度")),
+    ("bench", "bench keys.txt --svg speed.svg", localized("Time your own keys, and draw a chart", "用自己的键测试，并画出图表")),
     ("what-if", "what-if nodes.txt", localized("Check a cluster, from its reply to CLUSTER NODES", "根据 CLUSTER NODES 的输出检查集群")),
     ("what-if", "what-if failover --single --gate 'fatal = 0'", localized("Exit with 1 if a single failure is fatal", "如果有致命的单点故障，以 1 退出")),
     ("ingest", "ingest logs/", localized("Explain the failovers in a folder of logs", "解释一个目录的日志中的故障转移")),

@@ -11,17 +11,21 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 
 use super::{typed::find_command, unused};
+use crate::learn::tui::lesson::progress;
 use crate::scenario::{Directives, Scenario, library, vary::Setting};
+use engine::base::tr;
 use engine::params::mistyped;
 use engine::redis::rules::Version;
 use engine::rerun::drills::StandardFault;
 
-/// What people type, and what it is called here. `{}` is the value of an option, and `{half}` half
-/// of it. Two words are joined with a hyphen. Options also stand for words in place of a scenario.
+/// What people type, and what it is called here. `{}` is the value of an option, `{half}` and
+/// `{third}` are fractions of it, and `{stem}` and `{extension}` are its parts. Two words are
+/// joined with a hyphen. Options also stand for words in place of a scenario.
 const MEANINGS: &[(&str, &str)] = &[
     ("list-lessons tutorials courses", "lessons"),
     ("list ls examples presets list-scenarios", "scenarios"),
-    ("learn lesson tutorial teach tour course quiz", "play 1"),
+    ("lesson tutorial teach tour course study resume continue", "learn"),
+    ("quiz exam", "learn exam"),
     ("demo tui ui watch replay rewind step view show visualize", "play failover"),
     ("interactive repl shell console debug", "play"),
     ("web gui dashboard", "play --browser"),
@@ -30,7 +34,7 @@ const MEANINGS: &[(&str, &str)] = &[
     ("why analyze analyse report timeline", "explain"),
     ("sweep compare diff experiment trials matrix", "lab"),
     ("init create generate template", "new mine.toml"),
-    ("bench benchmark speed perf", "slot --bench"),
+    ("benchmark speed perf", "bench"),
     ("keyslot hash crc16 slots key keys", "slot"),
     ("distribution histogram spread", "slot --keys"),
     ("record render share", "export --html run.html"),
@@ -46,7 +50,7 @@ const MEANINGS: &[(&str, &str)] = &[
     ("completion completions generate-shell-completion", "--completions"),
     ("scenario cluster redis", ""),
     ("--file --keys-file --input -f", "--keys {}"),
-    ("--scenario --lesson --file --config --key -f -c", "{}"),
+    ("--scenario --lesson --topic --section --file --config --key -f -c", "{}"),
     ("--runs --repeat --iterations --count --seeds -n", "--trials {}"),
     ("--param --vary --option --config", "--{}"),
     ("--timeout --node-timeout", "--set cluster-node-timeout={}"),
@@ -55,6 +59,7 @@ const MEANINGS: &[(&str, &str)] = &[
     ("--shards --primaries --num-masters", "--masters {}"),
     ("--packet-loss", "--loss {}"),
     ("--nodes", "--masters {half}"),
+    ("--nodes", "--masters {third} --replicas 2"),
     ("--nodes", "--masters {} --replicas 0"),
     ("--seed", "--seeds {}..{}"),
     ("--replicas", "--set replicas-per-master={}"),
@@ -66,12 +71,14 @@ const MEANINGS: &[(&str, &str)] = &[
     ("--split-brain --data-loss", "--partition"),
     ("--crash --fail --kill-master", "--kill"),
     ("--output -o", "--format {}"),
+    ("--output -o --export --export-json --export-csv", "--format {extension} > {}"),
+    ("--plot --chart --graph --png", "--svg {stem}.svg"),
     ("--csv", "--format csv"),
     ("--web", "--browser"),
     ("--jobs -j", "--threads {}"),
 ];
 
-/// Second words that add nothing to a command, as in `bench hash`.
+/// Second words that add nothing to a command, as in `benchmark hash`.
 const FILLERS: &[&str] =
     &["cluster", "crc16", "hash", "hashing", "run", "scenario", "slot", "slots", "start"];
 /// The scenarios for a command that lacks one.
@@ -105,7 +112,32 @@ pub(super) fn unknown_scenario(program: &Command, found: &ArgMatches) -> Option<
     let (command, found) = innermost(program, found);
     let mut names = values(found, scenario_argument(command)?).into_iter();
     // A number is meant as a lesson, and its own error says which ones exist.
-    names.find(|name| library::find(name).is_none() && !is_path(name) && !is_number(name))
+    names.find(|name| !is_built_in(name, command) && !is_path(name) && !is_number(name))
+}
+
+/// Whether a name means a built-in scenario. `cluster` and `sentinel` have no fault, because they
+/// are where `hunt` starts, so other commands take them only with their folder.
+fn is_built_in(name: &str, command: &Command) -> bool {
+    let is_for_hunt = |path: &str| path.starts_with("@/hunt/") && command.get_name() != "hunt";
+    library::find(name).is_some_and(|path| !is_for_hunt(&path))
+}
+
+/// Explains an option that people expect, but that a command does without.
+pub(super) fn why_absent(command: &str, option: &str) -> Option<String> {
+    match (command, option) {
+        ("bench", "--runs" | "--rounds" | "--repeat" | "--iterations" | "--warmup" | "-n") => {
+            Some(tr!(
+                "leave it out: `bench` warms up, and repeats until its measurements are undisturbed",
+                "不需要这个选项：`bench` 会自动预热，并反复测量，直到得到足够多不受干扰的结果"
+            ))
+        }
+        ("learn", "--reset" | "--restart" | "--start-over") => Some(tr!(
+            "`slotscope learn 1` opens the first lesson. To forget all progress, delete {}",
+            "`slotscope learn 1` 会打开第一课。要清除全部进度，请删除 {}",
+            progress::users_path()?.parent()?.display()
+        )),
+        _ => None,
+    }
 }
 
 /// Tries the best correction of each mistake first.
@@ -136,7 +168,11 @@ pub(super) fn scenario_argument(command: &Command) -> Option<&str> {
 
 /// If the line does not work, returns the ways to correct its first mistake, the best one first.
 fn check(program: &mut Command, line: &[String]) -> Result<(), Vec<Line>> {
-    let words = ["slotscope"].into_iter().chain(line.iter().map(String::as_str));
+    let mut words =
+        Vec::from_iter(["slotscope"].into_iter().chain(line.iter().map(String::as_str)));
+    if let Some(at) = words.iter().position(|word| *word == ">") {
+        words.drain(at..words.len().min(at + 2));
+    }
     let error = match program.try_get_matches_from_mut(words) {
         Ok(found) => return check_values(program, &found, line),
         Err(error) if !error.use_stderr() => return Ok(()),
@@ -161,10 +197,6 @@ fn check(program: &mut Command, line: &[String]) -> Result<(), Vec<Line>> {
             let version = version_of(&line[at]).filter(|_| line[at - 1] == "--version")?;
             Some(vec![replaced(line, at, 1, &[&version])])
         }),
-        ErrorKind::ArgumentConflict => {
-            let filler = (2..line.len()).find(|&at| FILLERS.contains(&line[at].as_str()));
-            filler.map(|at| vec![replaced(line, at, 1, &[])])
-        }
         ErrorKind::InvalidValue => Some(with_other_commands(program, line)),
         ErrorKind::MissingRequiredArgument if lacks_scenario(&error) => find_command(program, line)
             .map(|(at, _)| USUAL_SCENARIOS.map(|name| replaced(line, at + 1, 0, &[name])).into()),
@@ -187,9 +219,7 @@ fn check_values(program: &Command, found: &ArgMatches, line: &[String]) -> Resul
     let position = |value: &str| line.iter().rposition(|word| word == value);
     let mut scenario = USUAL_SCENARIOS[0].to_string();
     for name in scenario_argument(command).map(values).unwrap_or_default() {
-        // `cluster` and `sentinel` have no fault: they are where `hunt` starts.
-        let is_for_hunt = |path: &str| path.starts_with("@/hunt/") && command.get_name() != "hunt";
-        if library::find(&name).is_some_and(|path| !is_for_hunt(&path)) {
+        if is_built_in(&name, command) {
             scenario = name;
         } else if !is_path(&name) {
             return Err(position(&name).map(|at| for_word(line, at)).unwrap_or_default());
@@ -265,7 +295,7 @@ fn for_command(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     if StandardFault::find(word).is_some() {
         lines.push(replaced(line, at, 1, &["run", &format!("--{word}")]));
     }
-    let names = program.get_subcommands().map(Command::get_name).chain(["learn", "bench"]);
+    let names = program.get_subcommands().map(Command::get_name);
     lines.extend(mistyped(word, names).map(|name| replaced(line, at, 1, &[name])));
     lines.extend(library::mistyped(word).map(|name| replaced(line, at, 1, &["play", &name])));
     lines
@@ -281,7 +311,7 @@ fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
         lines.extend(["run", "slot"].map(|command| replaced(line, 0, 0, &[command])));
         return lines;
     };
-    if key == "list" && scenario_argument(command).is_some() {
+    if key == "list" && (scenario_argument(command).is_some() || command.get_name() == "learn") {
         return vec![listing(line)];
     }
     let mut lines = by_meaning(line, at);
@@ -340,7 +370,8 @@ fn for_word(line: &[String], at: usize) -> Vec<Line> {
 
 /// Returns the command that lists what the command of this line can open.
 fn listing(line: &[String]) -> Line {
-    let is_for_lessons = line.iter().any(|word| word == "play" || word == "lessons");
+    let is_for_lessons =
+        line.iter().any(|word| ["play", "learn", "lessons"].contains(&word.as_str()));
     vec![if is_for_lessons { "lessons" } else { "scenarios" }.into()]
 }
 
@@ -372,9 +403,15 @@ fn by_meaning(line: &[String], at: usize) -> Vec<Line> {
             lines.push(replaced(line, at, 1, &meaning));
         } else if let Some(value) = value {
             // A cluster has at least three masters.
-            let half = value.parse::<u32>().ok().filter(|nodes| *nodes >= 6 && nodes % 2 == 0);
-            let half = half.map_or(String::new(), |nodes| (nodes / 2).to_string());
-            let fill = |word: &&str| word.replace("{half}", &half).replace("{}", value);
+            let masters = |size: u32| match value.parse::<u32>() {
+                Ok(nodes) if nodes >= 3 * size && nodes % size == 0 => (nodes / size).to_string(),
+                _ => String::new(),
+            };
+            let (stem, extension) = value.rsplit_once('.').unwrap_or((value, ""));
+            let fill = |word: &&str| {
+                let word = word.replace("{half}", &masters(2)).replace("{third}", &masters(3));
+                word.replace("{stem}", stem).replace("{extension}", extension).replace("{}", value)
+            };
             let words = Vec::from_iter(meaning.iter().map(fill));
             let words = Vec::from_iter(words.iter().map(String::as_str));
             lines.push(with_sweeps(replaced(line, at, length, &words)));

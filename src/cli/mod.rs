@@ -1,6 +1,7 @@
 //! The command line. Each subcommand has a module here and a row in `subcommands`.
 //!
-//! Subcommands do not import from each other. What they share is in the other modules.
+//! Subcommands do not import from each other. What they share is in the other modules. `learn` is
+//! part of `play`, and `bench` of `slot`.
 
 use std::io::Write as _;
 use std::sync::LazyLock;
@@ -20,6 +21,7 @@ use options::{parse_lang, parse_palette, resolve_lang};
 
 mod causes;
 mod completions;
+mod course;
 mod destinations;
 mod examples;
 mod exit;
@@ -62,7 +64,11 @@ pub mod what_if;
 /// Returns the subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a
 /// subcommand is the `about` of its options struct.
 fn subcommands() -> [(Localized, Vec<Subcommand>); 4] {
-    let learn = vec![Subcommand::new("play", play::run), Subcommand::new("lessons", lessons::run)];
+    let learn = vec![
+        Subcommand::new("learn", play::learn::run),
+        Subcommand::new("play", play::run),
+        Subcommand::new("lessons", lessons::run),
+    ];
     let experiment = vec![
         Subcommand::new("run", run::run),
         Subcommand::new("explain", explain::run),
@@ -71,6 +77,8 @@ fn subcommands() -> [(Localized, Vec<Subcommand>); 4] {
         Subcommand::new("new", new::run),
         Subcommand::new("scenarios", scenarios::run),
     ];
+    let slots =
+        vec![Subcommand::new("bench", slot::bench::run), Subcommand::new("slot", slot::run)];
     let others = vec![
         Subcommand::new("what-if", what_if::run),
         Subcommand::new("ingest", ingest::run),
@@ -81,7 +89,7 @@ fn subcommands() -> [(Localized, Vec<Subcommand>); 4] {
     [
         (localized("Learn", "学习"), learn),
         (localized("Experiment", "实验"), experiment),
-        (localized("Hash slots", "哈希槽"), vec![Subcommand::new("slot", slot::run)]),
+        (localized("Hash slots", "哈希槽"), slots),
         (localized("For operators and maintainers", "运维和维护者的工具"), others),
     ]
 }
@@ -122,10 +130,8 @@ static VERSION: LazyLock<String> =
     "Redis Cluster、Valkey Cluster 和 Redis Sentinel 的确定性模拟器"
 ))]
 #[command(after_help = tr!(
-    "`learn` is short for `play 1`, and `bench` for `slot --bench`.\n\
-     Without a command, the player opens. `slotscope COMMAND --help` describes one.",
-    "`learn` 是 `play 1` 的简写，`bench` 是 `slot --bench` 的简写。\n\
-     不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
+    "Without a command, the player opens. `slotscope COMMAND --help` describes one.",
+    "不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
 ))]
 struct GlobalOptions {
     #[arg(long, global = true, display_order = 900, value_parser = parse_lang)]
@@ -228,10 +234,7 @@ fn with_conventions(command: clap::Command) -> clap::Command {
 }
 
 fn parse_arguments() -> ArgMatches {
-    let mut words = Vec::from_iter(std::env::args_os());
-    let in_any_language = command();
-    typed::expand_alias(&in_any_language, &mut words);
-    let words = typed::normalize_arguments(&in_any_language, words);
+    let words = typed::normalize_arguments(&command(), std::env::args_os().collect());
     // Help and errors are written while the arguments are parsed, so the language comes first.
     resolve_lang(typed::find_lang_option(&words)).make_current();
     let mut program = command();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, Command};
 
-use crate::scenario::{Secrets, is_verbatim, library};
+use crate::scenario::{Secrets, is_verbatim};
 use crate::support::files::lookalike::{self, plain};
 use engine::base::{Lang, tr};
 use engine::params::{BLANK, replace_in_url};
@@ -18,11 +18,12 @@ const VERBATIM_OPTIONS: [&str; 3] = ["password", "keys", "do"];
 const TAKE_URLS: [&str; 2] = ["slot", "what-if"];
 
 /// Returns the arguments with subcommands, options and their values in plain characters. Paths,
-/// Redis keys and passwords stay as they are.
+/// Redis keys and passwords stay as they are. A number in place of a subcommand is a lesson.
 pub(super) fn normalize_arguments(program: &Command, mut words: Vec<OsString>) -> Vec<OsString> {
     let mut commands = vec![program];
     let mut awaits_value: Option<&Arg> = None;
-    for word in words.iter_mut().skip(1) {
+    let mut first_operand = None;
+    for (at, word) in words.iter_mut().enumerate().skip(1) {
         let option = awaits_value.take();
         let Some(text) = word.to_str() else { continue };
         if let Some(option) = option
@@ -37,6 +38,9 @@ pub(super) fn normalize_arguments(program: &Command, mut words: Vec<OsString>) -
         let (head, value) = split_at_equals(text);
         let name = normalize_word(head);
         let command = commands[commands.len() - 1];
+        if !name.starts_with('-') {
+            first_operand.get_or_insert((at, name.clone()));
+        }
         if let Some(option) = find_option(&commands, &name) {
             *word = match value {
                 Some(value) => format!("{name}={}", normalize_value(option, value)).into(),
@@ -52,6 +56,12 @@ pub(super) fn normalize_arguments(program: &Command, mut words: Vec<OsString>) -
             *word = path_without_password(text).into();
         }
     }
+    if let Some((at, word)) = first_operand
+        && word.starts_with(|c: char| c.is_ascii_digit())
+        && word.chars().all(|c| c.is_ascii_digit() || c == '.')
+    {
+        words.insert(at, "learn".into());
+    }
     words
 }
 
@@ -64,45 +74,6 @@ fn path_without_password(path: &str) -> String {
 pub(super) fn without_secrets(words: &[OsString]) -> Vec<OsString> {
     let texts = words.iter().map(|word| word.to_string_lossy().into_owned());
     Secrets::Blanked.in_arguments(texts).into_iter().map(OsString::from).collect()
-}
-
-/// Replaces a short name in the place of the subcommand: `learn`, `bench` or a lesson's number.
-pub(super) fn expand_alias(program: &Command, words: &mut Vec<OsString>) {
-    let Some(at) = first_operand(&[program], words, 1) else { return };
-    let word = normalize_word(&words[at].to_string_lossy());
-    let commands = [program, program.find_subcommand("play").unwrap_or(program)];
-    let meant = match word.as_str() {
-        "bench" => vec!["slot", "--bench"],
-        "learn" => match first_operand(&commands, words, at + 1) {
-            None => vec!["play", "1"],
-            Some(name) => {
-                words[name] = lesson_named(&words[name]).unwrap_or(words[name].clone());
-                vec!["play"]
-            }
-        },
-        number if number.bytes().all(|byte| byte.is_ascii_digit()) => vec!["play", number],
-        _ => return,
-    };
-    let length = if words[at - 1] == "help" { 1 } else { meant.len() };
-    words.splice(at..=at, meant[..length].iter().map(OsString::from));
-}
-
-/// Returns `13-sentinel` for `sentinel`.
-fn lesson_named(name: &OsStr) -> Option<OsString> {
-    let has_name = |lesson: &String| lesson.split_once('-').is_some_and(|(_, rest)| rest == name);
-    library::names_in("lessons").into_iter().find(has_name).map(OsString::from)
-}
-
-/// Finds the first word from position `at` on that is not `help`, an option or its value.
-fn first_operand(commands: &[&Command], words: &[OsString], mut at: usize) -> Option<usize> {
-    loop {
-        let word = normalize_word(&words.get(at)?.to_string_lossy());
-        if word == "-" || !(word.starts_with('-') || word == "help") {
-            return Some(at);
-        }
-        let option = find_option(commands, &word);
-        at += if option.is_some_and(|it| it.get_action().takes_values()) { 2 } else { 1 };
-    }
 }
 
 /// Returns the language that the last `--lang` names.

@@ -19,8 +19,11 @@ pub(super) fn describe(error: &clap::Error, program: &Command, words: &[OsString
     let owners = Vec::from_iter(owners.iter().map(|owner| format!("`{}`", owner.get_name())));
     let valid = quoted_context(error, ContextKind::ValidValue);
     let rejected = context(error, ContextKind::InvalidSubcommand).concat() + &option;
+    let command = typed::find_command(program, words).map_or(program, |(_, it)| it);
 
-    let help = if let Some(hint) = correction(words, &rejected) {
+    let help = if let Some(reason) = guess::why_absent(command.get_name(), &option) {
+        reason
+    } else if let Some(hint) = correction(words, &rejected) {
         hint
     } else if !owners.is_empty() {
         tr!("`{option}` is an option of {}", "`{option}` 是 {} 的选项", listed(&owners))
@@ -29,7 +32,7 @@ pub(super) fn describe(error: &clap::Error, program: &Command, words: &[OsString
     } else if !valid.is_empty() {
         tr!("the values are {}", "可选值为 {}", listed(&valid))
     } else {
-        let command = full_name(typed::find_command(program, words).map_or(program, |(_, it)| it));
+        let command = full_name(command);
         tr!("see `{command} --help`, which has examples", "请查看 `{command} --help`，其中有示例")
     };
     error_message(error).with_help(help)
@@ -47,11 +50,11 @@ fn correction(words: &[OsString], rejected: &str) -> Option<String> {
     Some(tr!("try this:\n  slotscope {line}", "可以试试：\n  slotscope {line}"))
 }
 
-/// A shell needs no quotes around a setting.
+/// A shell needs no quotes around a setting, or around the `>` of a redirection.
 fn for_shell(words: &[String]) -> String {
     let quoted = words.iter().map(|word| {
         let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "=,.%-".contains(c));
-        if is_plain && !word.is_empty() { word.into() } else { shell_quote(word) }
+        if is_plain && !word.is_empty() || word == ">" { word.into() } else { shell_quote(word) }
     });
     Vec::from_iter(quoted).join(" ")
 }

@@ -1,4 +1,4 @@
-//! `slot --bench`.
+//! `bench`.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
@@ -7,7 +7,7 @@ use crate::support::program::program;
 
 #[test]
 fn warns_before_it_measures_in_a_build_that_is_not_optimised() {
-    let mut command = program(["slot", "--bench"]);
+    let mut command = program(["bench"]);
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("it starts");
     let mut first = String::new();

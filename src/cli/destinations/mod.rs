@@ -142,6 +142,7 @@ impl Destinations {
             }
         }
         for output in &self.0 {
+            output.check_extension()?;
             match output.kind {
                 DestinationKind::Folder => check_folder(&output.path)?,
                 DestinationKind::Reserved => {}
@@ -193,6 +194,28 @@ impl Destinations {
 }
 
 impl Destination {
+    /// Rejects a name that promises another kind of file.
+    fn check_extension(&self) -> Result<(), Error> {
+        let Destination { option, path, .. } = self;
+        let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        match (self.kind, extension.as_str()) {
+            (DestinationKind::File(FileKind::Svg), "png" | "jpg" | "jpeg" | "gif" | "pdf") => {
+                let svg = path.with_extension("svg");
+                Err(error!("{option} writes only SVG", "{option} 只能输出 SVG")
+                    .with_help(text!("name it {}", "请改名为 {}", svg.display())))
+            }
+            (DestinationKind::Folder, "csv" | "json" | "jsonl") if !path.is_dir() => {
+                Err(error!("{option} takes a folder, not a file", "{option} 的值应为目录，而不是文件")
+                    .with_help(text!(
+                        "leave out `.{extension}`. To get one file, redirect the output with `>`, \
+                         and choose its --format",
+                        "请去掉 `.{extension}`。如果只要一个文件，请用 --format 选择格式，再用 `>` 重定向输出"
+                    )))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn is_in_the_way_of(&self, other: &Destination) -> bool {
         self.option != other.option
             && self.kind != DestinationKind::Folder

@@ -9,6 +9,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 
+use super::course;
 use super::destinations::{Destinations, FileKind};
 use super::exit::finish;
 use super::options::resolve_lang;
@@ -18,10 +19,9 @@ use super::screenshot::parse_size;
 use crate::learn::tui::lesson::walk::{self, Tour};
 use crate::learn::tui::picture::svg;
 use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::scenario::lesson::course::{self, CORE_SIGN};
+use crate::scenario::Scenario;
 use crate::scenario::lesson::{Answer, Lang, Lesson, NOTES, Prediction, scripts, with_section};
-use crate::scenario::{Scenario, library};
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Error, error, text, tr};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
@@ -33,8 +33,8 @@ const MIN_SIZE: (u16, u16) = (80, 24);
 ))]
 pub struct LessonsArgs {
     #[arg(help = tr!(
-        "Lessons to print, by number, name or file",
-        "要输出的课程：编号、名字或文件"
+        "Lessons to print, by number, section, topic or file",
+        "要输出的课程：编号、小节号、主题或文件"
     ))]
     names: Vec<PathBuf>,
     #[arg(long, group = "mode", help = tr!(
@@ -122,17 +122,14 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
     if let Some(file) = &args.replay {
         return replay::run(file, args.names.first());
     }
-    let mut files = args.names.clone();
-    if files.is_empty() {
-        files.extend(library::paths().filter(|p| p.starts_with("@/lessons/")).map(PathBuf::from));
+    let files = course::find(&args.names)?;
+    let is_search = !course::are_names(&args.names);
+    if is_search && files.len() > 1 && !(args.check || args.scripts || args.screens) {
+        return course::list(&files).map(|()| ExitCode::SUCCESS);
     }
     let lessons = files.into_iter().map(LoadedLesson::load).collect::<Result<Vec<_>, _>>()?;
     if args.check {
         return check::run(args, &lessons, lang);
-    }
-    if args.names.is_empty() && !args.scripts {
-        output::show(&list(&lessons))?;
-        return Ok(ExitCode::SUCCESS);
     }
     print_lessons(args, &lessons, lang, size)?;
     Ok(ExitCode::SUCCESS)
@@ -192,29 +189,6 @@ fn title(lesson: &Lesson) -> String {
     with_section(lesson.title.get(Lang::current()), &lesson.chapter, Lang::current())
 }
 
-fn list(lessons: &[LoadedLesson]) -> Report {
-    let mut report = output::report();
-    let lang = Lang::current();
-    for section in lessons.chunk_by(|_, next| !course::begins_section(next.lesson.order)) {
-        report.heading(course::section_of(section[0].lesson.order).get(lang));
-        let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-        for LoadedLesson { content, lesson, .. } in section {
-            let name = if report.is_verbose() { content.name.as_str() } else { "" };
-            let star = if course::is_core(lesson.order) { CORE_SIGN } else { '·' };
-            let number = format!("{:>2} {star}", lesson.order);
-            table.row([number.into(), title(lesson).into(), Cell::new(Tone::Dim, name)]);
-        }
-        report.table(table);
-    }
-    report.blank();
-    report.text(course::core_legend(lang));
-    let count = counted(lessons.len(), "lesson", "节课");
-    let start =
-        tr!("{count}. Start one with: slotscope play 1", "共 {count}。开始学习：slotscope play 1");
-    report.answer(Tone::Plain, start);
-    report
-}
-
 /// Adds the text of a lesson, without its answers.
 fn describe(report: &mut Report, loaded: &LoadedLesson) {
     let lang = Lang::current();
@@ -240,7 +214,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
     }
     report.blank();
     report.aside(tr!("Play this lesson:", "开始这一课："));
-    report.command(format!("slotscope play {}", crate::scenario::path_in_command(&loaded.file)));
+    report.command(format!("slotscope learn {}", crate::scenario::path_in_command(&loaded.file)));
 }
 
 /// Returns the narration and the questions by time. A question comes before its answer.

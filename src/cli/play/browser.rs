@@ -4,7 +4,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use super::PlayArgs;
+use super::PlayerOptions;
 use crate::cli::{output, sweep::SweptPair};
 use crate::learn::browser::{Home, PageServer};
 use crate::learn::tui::lesson::progress;
@@ -24,8 +24,9 @@ pub(super) fn serve(
     file: &Path,
     source: Source,
     sweep: Option<SweptPair>,
-    args: &PlayArgs,
+    args: &PlayerOptions,
     lang: Option<Lang>,
+    query: Option<&str>,
 ) -> Result<(), Error> {
     let file = file.to_path_buf();
     let overrides = args.overrides.clone();
@@ -43,7 +44,7 @@ pub(super) fn serve(
         };
         if source.text == shown.text { Ok(None) } else { home(source, sweep, seed).map(Some) }
     });
-    let fragment = fragment(seed, lang, sweep.as_ref());
+    let fragment = fragment(seed, lang, sweep.as_ref(), query);
     let server = PageServer::bind(home(source, sweep, seed)?, refresh, progress::users_path())
         .map_err(|e| {
             error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
@@ -87,10 +88,16 @@ fn home(source: Source, sweep: Option<SweptPair>, seed: Option<u64>) -> Result<H
 }
 
 /// Returns the end of an address that passes these options to the page.
-fn fragment(seed: Option<u64>, lang: Option<Lang>, sweep: Option<&SweptPair>) -> String {
+fn fragment(
+    seed: Option<u64>,
+    lang: Option<Lang>,
+    sweep: Option<&SweptPair>,
+    query: Option<&str>,
+) -> String {
     let mut parts = Vec::new();
     parts.extend(seed.map(|seed| format!("seed={seed}")));
     parts.extend(lang.map(|lang| format!("lang={}", lang.name())));
+    parts.extend(query.map(|query| format!("list={}", percent_encoded(query))));
     for setting in sweep.iter().flat_map(|sweep| &sweep.settings) {
         parts.push(format!("sweep={}", percent_encoded(&setting.to_string())));
     }

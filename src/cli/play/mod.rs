@@ -1,6 +1,7 @@
 //! `slotscope play`: runs the player in a terminal or a browser, or saves a screen as a picture.
 
 mod browser;
+pub(super) mod learn;
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::IsTerminal;
@@ -40,18 +41,25 @@ pub struct PlayArgs {
         "场景文件、内置场景的名字，或课程编号 [默认：sandbox]"
     ))]
     file: Option<PathBuf>,
-    #[arg(long, conflicts_with_all = ["live", "picture"], help = tr!(
-        "Open it in a browser instead of the terminal",
-        "在浏览器里打开，而不是在终端里"
-    ))]
-    browser: bool,
+    #[command(flatten)]
+    player: PlayerOptions,
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7999",
-        conflicts_with_all = ["file", "picture", "seed", "set", "version", "sweep"])]
+        conflicts_with_all = ["file", "browser", "picture", "seed", "set", "version", "sweep"])]
     #[arg(help = tr!(
         "Watch the deployment of a running `slotscope serve` whose control port is PORT",
         "观看正在运行的 `slotscope serve`，PORT 是它的控制端口"
     ))]
     live: Option<u16>,
+}
+
+// The options that `play` and `learn` share.
+#[derive(Args, Debug)]
+struct PlayerOptions {
+    #[arg(long, conflicts_with = "picture", help = tr!(
+        "Open it in a browser instead of the terminal",
+        "在浏览器里打开，而不是在终端里"
+    ))]
+    browser: bool,
     #[arg(long, value_name = "N", help = tr!(
         "Random seed [default: the scenario's, or a new one for the exam]",
         "随机种子 [默认：场景中的种子；考试每次用新的种子]"
@@ -104,8 +112,8 @@ pub struct PlayArgs {
 
 pub fn run(args: &PlayArgs) -> ExitCode {
     let played = match args.live {
-        Some(port) => watch(args, port),
-        None => play(args, args.file.as_deref().unwrap_or(Path::new(HOME_SCENARIO))),
+        Some(port) => watch(&args.player, port),
+        None => play(&args.player, args.file.as_deref().unwrap_or(Path::new(HOME_SCENARIO)), None),
     };
     finish(played.map(|()| ExitCode::SUCCESS))
 }
@@ -170,6 +178,7 @@ fn introduction() -> Report {
         ("scenarios", tr!("list the built-in scenarios", "列出内置场景")),
         ("new", tr!("write a scenario of your own", "生成你自己的场景")),
         ("lessons", tr!("list the lessons", "列出课程")),
+        ("learn --browser", tr!("take the lessons in a browser", "在浏览器里学习课程")),
         ("play --browser", tr!("open the player in a browser", "在浏览器里打开播放器")),
         ("--help", tr!("list all commands", "列出全部命令")),
     ] {
@@ -179,7 +188,8 @@ fn introduction() -> Report {
     report
 }
 
-fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
+/// With a `query`, a page opens on its list of lessons, which shows the matches.
+fn play(args: &PlayerOptions, file: &Path, query: Option<&str>) -> Result<(), Error> {
     let sweep = args.sweep.load(file, &args.overrides)?;
     let mut scenario = match &sweep {
         Some(sweep) => sweep.scenarios[0].clone(),
@@ -197,13 +207,10 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     if args.browser {
         // Many people keep their terminals in English, and their browsers in their own language.
         let lang = args.lang.or(Some(resolve_lang(None)).filter(|lang| *lang != Lang::En));
-        return browser::serve(file, scenario.source, sweep, args, lang);
+        return browser::serve(file, scenario.source, sweep, args, lang, query);
     }
     if !is_terminal() {
-        return Err(error!("`play` needs a terminal", "`play` 需要终端").with_help(text!(
-            "add `--browser`, or let `slotscope run` print what happens",
-            "可以加上 `--browser`，或者用 `slotscope run` 输出运行经过"
-        )));
+        return Err(no_terminal(&scenario));
     }
     let library = library(resolve_lang(args.lang), theme(args.palette)?);
     let seed = args.seed.unwrap_or_else(|| library.seed_for(&scenario));
@@ -214,9 +221,18 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     run_session(screen, library)
 }
 
+fn no_terminal(scenario: &Scenario) -> Error {
+    let title = scenario.title_in(Lang::current());
+    let command = if scenario.lesson.is_some() { "lessons" } else { "run" };
+    error!("playing \"{title}\" needs a terminal", "播放“{title}”需要终端").with_help(text!(
+        "add `--browser`, or let `slotscope {command}` print it",
+        "可以加上 `--browser`，或者用 `slotscope {command}` 输出文字"
+    ))
+}
+
 /// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
 /// a scenario and replaying it to the end.
-fn watch(args: &PlayArgs, port: u16) -> Result<(), Error> {
+fn watch(args: &PlayerOptions, port: u16) -> Result<(), Error> {
     if !is_terminal() {
         return Err(error!("`play --live` needs a terminal", "`play --live` 需要终端").with_help(
             text!(
@@ -247,7 +263,7 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), Error> {
 }
 
 fn make_picture(
-    args: &PlayArgs,
+    args: &PlayerOptions,
     scenario: &Scenario,
     sweep: Option<&SweptPair>,
     seed: u64,

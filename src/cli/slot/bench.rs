@@ -1,24 +1,29 @@
-//! `slotscope slot --bench`: times the slot functions, and shows why Redis has slots.
+//! `slotscope bench`: times the slot functions, and shows why Redis has slots.
 
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{SlotArgs, SlotFormat, list, speed_chart, summary};
+use super::{KeyInput, list, speed_chart, summary};
 use crate::cli::destinations::{Destinations, FileKind};
-use crate::cli::output;
 use crate::cli::progress::progress_bar;
+use crate::cli::{exit::finish, options::Format, output};
 use crate::keys::bench::timing::{Timing, first_disagreement, time};
 use crate::keys::bench::{self, BASELINE, BATCH, BITWISE, Contender, Effort, SINGLE, Workload};
 use crate::keys::display_key;
-use crate::keys::layout::SlotOwners;
+use crate::keys::distribution::DistributionOptions;
+use crate::keys::evenness::DEFAULT_THRESHOLD;
 use crate::keys::placement::Placements;
 use crate::keys::unit::Unit;
 use crate::support::files;
 use crate::support::report::{Column, Report, Table, Tone, bytes, counted};
 use engine::base::{Error, error, text, tr};
 
+/// The options that work here too, but that only the help of `slot` lists.
+const UNLISTED: [&str; 5] = ["keys", "null", "raw", "resp", "csv"];
 /// The functions that are timed unless `-v` or `--kernel` asks for others, the slowest first.
 const USUAL: [&str; 4] = [BITWISE, BASELINE, SINGLE, BATCH];
 /// The most keys and bytes that are timed. A processor cannot learn the branches of so many.
@@ -40,36 +45,84 @@ struct BenchRow<'a> {
     placement: Option<&'a Placements>,
 }
 
-pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
+#[derive(clap::Args, Debug)]
+#[command(about = tr!(
+    "Time slot hashing, and compare slots with other ways to place keys",
+    "测试槽计算的速度，并把哈希槽与其他分片方式作比较"
+))]
+#[command(mut_args = |arg| {
+    let is_unlisted = UNLISTED.contains(&arg.get_id().as_str());
+    arg.hide(is_unlisted)
+})]
+pub struct BenchArgs {
+    #[arg(value_name = "FILE", help = tr!(
+        "Your keys (`-` for standard input): one per line, or in any form that `slot --keys` reads \
+         [default: a typical mix]",
+        "你的键（`-` 表示标准输入）：每行一个，或 `slot --keys` 能读的任何格式 [默认：典型的混合键]"
+    ))]
+    lists: Vec<PathBuf>,
+    #[command(flatten)]
+    input: KeyInput,
+    #[arg(long, value_name = "OUT.svg", help = tr!(
+        "Write a chart of the time by key length",
+        "输出耗时随键长变化的图表"
+    ))]
+    svg: Option<PathBuf>,
+    #[arg(long, value_name = "NAME", value_delimiter = ',', help = tr!(
+        "Time only these kernels and the crc16 crate",
+        "只测试这些内核和 crc16 库"
+    ))]
+    kernel: Vec<String>,
+    #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
+    format: Format,
+}
+
+pub fn run(args: &BenchArgs) -> ExitCode {
+    let mut input = args.input.clone();
+    input.keys.extend_from_slice(&args.lists);
+    let timed = time_keys(&input, &args.kernel, args.svg.as_deref(), args.format);
+    finish(timed.map(|()| ExitCode::SUCCESS))
+}
+
+pub(super) fn time_keys(
+    args: &KeyInput,
+    kernels: &[String],
+    svg: Option<&Path>,
+    format: Format,
+) -> Result<(), Error> {
+    let layout = args.open(None, format)?;
     let mut report = output::report();
-    let wants_all = args.format == SlotFormat::Json || report.is_verbose();
-    let mut contenders = contenders(&args.kernel, wants_all)?;
-    Destinations::default().file("--svg", FileKind::Svg, args.svg.as_deref()).check()?;
+    let wants_all = format == Format::Json || report.is_verbose();
+    let mut contenders = contenders(kernels, wants_all)?;
+    Destinations::default().file("--svg", FileKind::Svg, svg).check()?;
     warn_if_unoptimised();
     let keys = keys_to_time(args)?;
     check_agreement(&keys, &mut contenders)?;
 
     let mut others = bench::workloads();
     if !wants_all || !args.keys.is_empty() {
-        others.retain(|it| args.svg.is_some() && speed_chart::LENGTHS.contains(&it.mean_len()));
+        others.retain(|it| svg.is_some() && speed_chart::LENGTHS.contains(&it.mean_len()));
     }
     let rows = time_all(&others, &sample(&keys), &mut contenders);
     let (by_kind, main) = rows.split_at(rows.len() - contenders.len());
     if rows.iter().any(|row| row.disturbed) {
         output::warn(disturbance_warning());
     }
-    let placements = Placements::of(keys.keys(), layout, &list::options(args, layout, Unit::Keys));
-    let headline = headline(main, args.kernel.first());
-    if let Some(path) = &args.svg {
-        let svg = speed_chart::svg(args, &headline, by_kind);
+    let permille = (DEFAULT_THRESHOLD * 10.0) as u64;
+    let options =
+        DistributionOptions { unit: Unit::Keys, permille, top: 0, address: String::new() };
+    let placements = Placements::of(keys.keys(), &layout, &options);
+    let headline = headline(main, kernels.first());
+    if let Some(path) = svg {
+        let svg = speed_chart::svg(kernels.first(), !args.keys.is_empty(), &headline, by_kind);
         files::replace_file(path, svg.as_bytes())?;
     }
-    if args.format == SlotFormat::Json {
+    if format == Format::Json {
         return print_json(&rows, &placements);
     }
 
     report.answer(Tone::Strong, headline);
-    report.text(in_practice(main, args.kernel.first()));
+    report.text(in_practice(main, kernels.first()));
     report.blank();
     report.table(time_table(main));
     report.aside(describe_keys(&keys, !args.keys.is_empty()));
@@ -99,7 +152,7 @@ pub(super) fn ours(kernel: Option<&String>) -> [String; 2] {
     }
 }
 
-fn keys_to_time(args: &SlotArgs) -> Result<Workload, Error> {
+fn keys_to_time(args: &KeyInput) -> Result<Workload, Error> {
     if args.keys.is_empty() {
         return Ok(Workload { name: "mixed 100k".into(), ..bench::mixed(SAMPLE_KEYS) });
     }
@@ -117,8 +170,8 @@ fn keep_all(batches: &Receiver<Workload>) -> Result<Workload, Error> {
         if size(&kept) + size(&batch) > MAX_TIMED_BYTES {
             let limit = bytes(MAX_TIMED_BYTES as u64);
             return Err(error!(
-                "--bench takes up to {limit} of keys",
-                "--bench 最多处理 {limit} 的键"
+                "the benchmark takes up to {limit} of keys",
+                "基准测试最多处理 {limit} 的键"
             )
             .with_help(text!("give a part of the list", "请只给出列表的一部分")));
         }
@@ -173,7 +226,7 @@ fn warn_if_unoptimised() {
             "this build is only partly optimised, so its times and ratios are misleading",
             "当前构建只做了部分优化，测得的耗时和倍数没有参考价值"
         );
-        let command = "cargo run --release -- slot --bench";
+        let command = "cargo run --release -- bench";
         output::warn(warning.with_help(text!("run `{command}`", "请运行 `{command}`")));
     }
 }

@@ -62,8 +62,8 @@ pub(super) fn describe(args: &SlotArgs, loads: &SlotLoads, unit: Unit, report: &
         for command in ASK_ALL_MASTERS {
             report.command(command);
         }
-    } else if args.nodes.is_none() {
-        let masters = counted(args.masters, "master", "个主节点");
+    } else if args.input.nodes.is_none() {
+        let masters = counted(args.input.masters, "master", "个主节点");
         report.aside(tr!(
             "This assumes {masters} with equal ranges. --nodes FILE reads the real owners.",
             "这里假定 {masters}平分所有槽。--nodes FILE 可以读取真实的归属。"

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
-use super::{SlotArgs, SlotFormat, heat, hot, lookup, print_notes, summary};
+use super::{KeyInput, SlotArgs, SlotFormat, heat, hot, lookup, print_notes, summary};
 use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::output;
 use crate::keys::bench::Workload;
@@ -35,7 +35,7 @@ pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     Destinations::default().file("--svg", FileKind::Svg, args.svg.as_deref()).check()?;
     let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
     let reading = Reading::Counts(args.threads.unwrap_or(cores));
-    let counted = read_all(args, reading, &AtomicBool::new(false))?;
+    let counted = read_all(&args.input, args.by, reading, &AtomicBool::new(false))?;
     let unit = choose_unit(args, &counted)?;
     let options = options(args, layout, unit);
     let lang = args.format.of_report().lang();
@@ -81,7 +81,7 @@ fn choose_unit(args: &SlotArgs, counted: &KeyCounts) -> Result<Unit, Error> {
         .with_help(help))
 }
 
-pub(super) fn options(args: &SlotArgs, layout: &SlotOwners, unit: Unit) -> DistributionOptions {
+fn options(args: &SlotArgs, layout: &SlotOwners, unit: Unit) -> DistributionOptions {
     let is_short = args.format == SlotFormat::Text && !output::report().is_verbose();
     DistributionOptions {
         unit,
@@ -98,7 +98,7 @@ fn write_heat_map(args: &SlotArgs, tally: &Tally, unit: Unit) -> Result<(), Erro
 
 fn print_csv(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     // The header waits for the first keys, so that a file that is refused prints nothing.
-    let has_header = with_keys(args, |batches| {
+    let has_header = with_keys(&args.input, |batches| {
         let Ok(first) = batches.recv() else { return Ok(false) };
         lookup::print_csv([first].into_iter().chain(batches), layout)?;
         Ok(true)
@@ -108,14 +108,14 @@ fn print_csv(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
 
 /// Passes the keys of `--keys` to `take` while they are read. The reading ends when `take` returns.
 pub(super) fn with_keys<T>(
-    args: &SlotArgs,
+    args: &KeyInput,
     take: impl FnOnce(&Receiver<Workload>) -> Result<T, Error>,
 ) -> Result<T, Error> {
     let (feed, batches) = KeyFeed::new();
     let has_enough = &AtomicBool::new(false);
     let lang = Lang::current();
     std::thread::scope(|scope| {
-        let read = move || read_all(args, Reading::Keys(&feed), has_enough).map(drop);
+        let read = move || read_all(args, None, Reading::Keys(&feed), has_enough).map(drop);
         let reader = scope.spawn(move || lang.scope(read));
         let taken = take(&batches);
         let is_cut_short = batches.try_recv().err() != Some(TryRecvError::Disconnected);
@@ -126,7 +126,12 @@ pub(super) fn with_keys<T>(
     })
 }
 
-fn read_all(args: &SlotArgs, reading: Reading<'_>, stop: &AtomicBool) -> Result<KeyCounts, Error> {
+fn read_all(
+    args: &KeyInput,
+    by: Option<Unit>,
+    reading: Reading<'_>,
+    stop: &AtomicBool,
+) -> Result<KeyCounts, Error> {
     let mut all = KeyCounts::default();
     let mut earlier: Vec<(&Path, SlotSet)> = Vec::new();
     for path in &args.keys {
@@ -137,9 +142,7 @@ fn read_all(args: &SlotArgs, reading: Reading<'_>, stop: &AtomicBool) -> Result<
         }
         all.slot_stats.check_apart(&counted.slot_stats).map_err(|error| at(path, &error))?;
         let can_compare = all.tally.total().keys > 0 && !slots.is_empty();
-        if args.by == Some(Unit::Bytes)
-            && can_compare
-            && counted.has_value_sizes != all.has_value_sizes
+        if by == Some(Unit::Bytes) && can_compare && counted.has_value_sizes != all.has_value_sizes
         {
             return Err(mixed_sizes_error());
         }
@@ -186,7 +189,7 @@ fn mixed_sizes_error() -> Error {
 
 fn read_file(
     path: &Path,
-    args: &SlotArgs,
+    args: &KeyInput,
     reading: Reading<'_>,
     stop: &AtomicBool,
 ) -> Result<KeyCounts, Error> {
@@ -194,7 +197,7 @@ fn read_file(
     let read = AtomicU64::new(0);
     let input = CountingReader { input, bytes_read: &read, stop };
     let work = || count(input, path, args, reading);
-    let has_rows_on_screen = args.format == SlotFormat::Csv && io::stdout().is_terminal();
+    let has_rows_on_screen = matches!(reading, Reading::Keys(_)) && io::stdout().is_terminal();
     let counted = if has_rows_on_screen { work() } else { with_progress(&read, len, work) };
     counted.map_err(|error| at(path, &error))
 }
@@ -208,7 +211,7 @@ fn address_for_commands(layout: &SlotOwners) -> String {
 fn count(
     input: CountingReader<'_>,
     path: &Path,
-    args: &SlotArgs,
+    args: &KeyInput,
     reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     if args.resp {

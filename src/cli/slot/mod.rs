@@ -1,7 +1,7 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
-//! `list` on a list, with `summary` and `heat`, `hot` on CLUSTER SLOT-STATS, and `speed` on the
+//! `list` on a list, with `summary` and `heat`, `hot` on CLUSTER SLOT-STATS, and `bench` on the
 //! benchmark, with `speed_chart`. `moves` says which slots to move. The work is done in
 //! `crate::keys`.
 
@@ -24,32 +24,31 @@ use crate::keys::unit::Unit;
 use crate::support::files::{note_input, shell_quote};
 use engine::base::{Error, error, text, tr};
 
+pub(super) mod bench;
 mod groups;
 mod heat;
 mod hot;
 mod list;
 mod lookup;
 mod moves;
-mod speed;
 mod speed_chart;
 mod summary;
 #[cfg(test)]
 mod tests;
 
-pub use speed::MAX_TIMED_BYTES;
+pub use bench::MAX_TIMED_BYTES;
 
 /// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
-    "Compute hash slots, show how keys spread, or benchmark hashing",
-    "计算哈希槽，查看键的分布，或测试哈希的速度"
+    "Compute hash slots, or show how keys spread over masters",
+    "计算哈希槽，或查看键在主节点上的分布"
 ))]
 #[command(long_about = tr!(
     "With keys as arguments, this prints the slot, hash tag and owner of each, and whether one \
-     command can use them all. With --keys, it reports on a list of any length. With --bench, it \
-     times the hashing.",
+     command can use them all. With --keys, it reports on a list of any length.",
     "以键为参数时，显示每个键的槽、哈希标签和归属，以及它们能否用在同一条命令中。\
-     使用 --keys 时，分析任意长度的键列表。使用 --bench 时，测试哈希计算的速度。"
+     使用 --keys 时，分析任意长度的键列表。"
 ))]
 pub struct SlotArgs {
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
@@ -58,62 +57,14 @@ pub struct SlotArgs {
         "要计算的键，可以包含任意字节"
     ))]
     key: Vec<OsString>,
-    #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with = "groups")]
-    #[arg(help = tr!(
-        "Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` \
-         prints them, any other output of redis-cli that lists keys, or an RDB file. For a \
-         cluster, give a file for each master. The output of CLUSTER SLOT-STATS shows hot slots",
-        "分析 FILE（`-` 表示标准输入）中的键：可以每行一个（如 `redis-cli --scan` 的输出），\
-         也可以是 redis-cli 列出键的其他输出，或 RDB 文件。对于集群，每个主节点各给一个文件。\
-         给出 CLUSTER SLOT-STATS 的输出，可以找出热点槽"
-    ))]
-    keys: Vec<PathBuf>,
-    #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv", "raw"])]
-    #[arg(help = tr!(
-        "Keys end with a NUL byte instead of a newline",
-        "键以 NUL 字节而不是换行符结尾"
-    ))]
-    null: bool,
-    #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv"])]
-    #[arg(help = tr!(
-        "Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR",
-        "原样读取每一行，包括引号、`1)` 之类的前缀和行尾的 CR"
-    ))]
-    raw: bool,
-    #[arg(long, requires = "keys", conflicts_with = "csv")]
-    #[arg(help = tr!(
-        "The list consists of RESP replies to KEYS or SCAN",
-        "列表是 KEYS 或 SCAN 的 RESP 响应"
-    ))]
-    resp: bool,
-    #[arg(long, requires = "keys")]
-    #[arg(help = tr!(
-        "The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are \
-         key, count and bytes",
-        "列表是电子表格或 rdb-tools 导出的表格。没有表头时，各列依次为键、数量和字节数"
-    ))]
-    csv: bool,
-    #[arg(long, value_name = "FILE", conflicts_with = "bench")]
+    #[command(flatten)]
+    input: KeyInput,
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["keys", "bench"])]
     #[arg(help = tr!(
         "Check that the keys on each line of FILE share a slot (`-` for standard input)",
         "检查 FILE（`-` 表示标准输入）中每一行的键是否在同一个槽"
     ))]
     groups: Option<PathBuf>,
-    #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "nodes",
-          value_parser = clap::value_parser!(u16).range(1..=16384))]
-    #[arg(help = tr!(
-        "Number of masters. Slots are split as in `redis-cli --cluster create`",
-        "主节点数量。槽的划分与 `redis-cli --cluster create` 相同"
-    ))]
-    masters: u16,
-    #[arg(long, value_name = "FILE")]
-    #[arg(help = tr!(
-        "Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER \
-         NODES or `redis-cli --cluster check`, or a nodes.conf",
-        "从 FILE（`-` 表示标准输入）读取槽的归属：CLUSTER NODES 或 `redis-cli --cluster check` \
-         的输出，或 nodes.conf"
-    ))]
-    nodes: Option<PathBuf>,
     #[arg(long, value_enum)]
     #[arg(help = tr!(
         "What to balance between the masters. cpu and network need CLUSTER SLOT-STATS [default: \
@@ -136,8 +87,8 @@ pub struct SlotArgs {
     top: Option<usize>,
     #[arg(long, value_name = "FILE")]
     #[arg(help = tr!(
-        "Write a heat map of all slots or, with --bench, a chart of the time by key length",
-        "输出所有槽的热力图；与 --bench 连用时，输出耗时随键长变化的图表"
+        "Write a heat map of all slots",
+        "输出所有槽的热力图"
     ))]
     svg: Option<PathBuf>,
     #[arg(long, value_name = "N")]
@@ -149,19 +100,66 @@ pub struct SlotArgs {
         "输出格式。CSV 列出每个键的槽"
     ))]
     format: SlotFormat,
+    // The older spelling of `slotscope bench`.
+    #[arg(long, hide = true)]
+    bench: bool,
+    #[arg(long, hide = true, requires = "bench", value_delimiter = ',')]
+    kernel: Vec<String>,
+}
+
+// The lists of keys and the masters, which `slot` and `bench` read alike.
+#[derive(clap::Args, Clone, Debug)]
+struct KeyInput {
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    #[arg(help = tr!(
+        "Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` \
+         prints them, any other output of redis-cli that lists keys, or an RDB file. For a \
+         cluster, give a file for each master. The output of CLUSTER SLOT-STATS shows hot slots",
+        "分析 FILE（`-` 表示标准输入）中的键：可以每行一个（如 `redis-cli --scan` 的输出），\
+         也可以是 redis-cli 列出键的其他输出，或 RDB 文件。对于集群，每个主节点各给一个文件。\
+         给出 CLUSTER SLOT-STATS 的输出，可以找出热点槽"
+    ))]
+    keys: Vec<PathBuf>,
+    #[arg(long, conflicts_with_all = ["resp", "csv", "raw"])]
+    #[arg(help = tr!(
+        "Keys end with a NUL byte instead of a newline",
+        "键以 NUL 字节而不是换行符结尾"
+    ))]
+    null: bool,
+    #[arg(long, conflicts_with_all = ["resp", "csv"])]
+    #[arg(help = tr!(
+        "Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR",
+        "原样读取每一行，包括引号、`1)` 之类的前缀和行尾的 CR"
+    ))]
+    raw: bool,
+    #[arg(long, conflicts_with = "csv")]
+    #[arg(help = tr!(
+        "The list consists of RESP replies to KEYS or SCAN",
+        "列表是 KEYS 或 SCAN 的 RESP 响应"
+    ))]
+    resp: bool,
     #[arg(long)]
     #[arg(help = tr!(
-        "Time slot hashing on this machine, with --keys on your keys, and compare slots with \
-         other ways to place keys",
-        "在本机测试槽计算的速度（加上 --keys 则使用你的键），并把哈希槽与其他分片方式作比较"
+        "The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are \
+         key, count and bytes",
+        "列表是电子表格或 rdb-tools 导出的表格。没有表头时，各列依次为键、数量和字节数"
     ))]
-    bench: bool,
-    #[arg(long, value_name = "NAME", requires = "bench", value_delimiter = ',')]
+    csv: bool,
+    #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "nodes",
+          value_parser = clap::value_parser!(u16).range(1..=16384))]
     #[arg(help = tr!(
-        "Benchmark only these kernels and the crc16 crate",
-        "只测试这些内核和 crc16 库"
+        "Number of masters. Slots are split as in `redis-cli --cluster create`",
+        "主节点数量。槽的划分与 `redis-cli --cluster create` 相同"
     ))]
-    kernel: Vec<String>,
+    masters: u16,
+    #[arg(long, value_name = "FILE")]
+    #[arg(help = tr!(
+        "Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER \
+         NODES or `redis-cli --cluster check`, or a nodes.conf",
+        "从 FILE（`-` 表示标准输入）读取槽的归属：CLUSTER NODES 或 `redis-cli --cluster check` \
+         的输出，或 nodes.conf"
+    ))]
+    nodes: Option<PathBuf>,
 }
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq)]
@@ -195,23 +193,22 @@ pub fn run(args: &SlotArgs) -> ExitCode {
 }
 
 fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
-    // Reading the lists is the work, so the chart's file is checked before they are opened.
-    for list in &args.keys {
-        note_input(list);
-    }
     check_options(args)?;
-    let layout = read_layout(args)?;
+    if args.bench {
+        let format = args.format.of_report();
+        bench::time_keys(&args.input, &args.kernel, args.svg.as_deref(), format)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let layout = args.input.open(args.groups.as_ref(), args.format.of_report())?;
     if let Some(path) = &args.groups {
         return check_groups(path, &layout, args.format.of_report());
     }
-    if args.bench {
-        speed::run(args, &layout)?;
-    } else if !args.keys.is_empty() {
+    if !args.input.keys.is_empty() {
         list::run(args, &layout)?;
     } else if args.key.is_empty() {
         let help = text!(
-            "pass keys, --keys FILE, --keys - for standard input, --groups FILE or --bench",
-            "请给出键、--keys FILE、--keys -（标准输入）、--groups FILE 或 --bench"
+            "pass keys, --keys FILE, --keys - for standard input, or --groups FILE",
+            "请给出键、--keys FILE、--keys -（标准输入）或 --groups FILE"
         );
         return Err(error!("no keys given", "没有给出键").with_help(help));
     } else {
@@ -228,12 +225,17 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
 }
 
 fn check_options(args: &SlotArgs) -> Result<(), Error> {
-    // clap does not enforce `requires` if another argument conflicts with --keys.
-    let needs_list = args.null || args.raw || args.resp || args.csv || args.svg.is_some();
-    if needs_list && args.keys.is_empty() && !args.bench {
-        return Err(error!(
-            "--null, --raw, --resp, --csv and --svg need --keys FILE",
-            "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
+    if args.svg.is_some() && args.input.keys.is_empty() && !args.bench {
+        return Err(error!("--svg needs --keys FILE", "--svg 需要与 --keys FILE 一起使用"));
+    }
+    let is_named_like_list = |path: &PathBuf| path.extension().is_some_and(|it| it == "txt");
+    if args.input.csv
+        && args.format == SlotFormat::Text
+        && args.input.keys.iter().any(is_named_like_list)
+    {
+        output::note(tr!(
+            "--csv says that the input is a table. For CSV as the output, use --format csv",
+            "--csv 表示输入是表格。要输出 CSV，请用 --format csv"
         ));
     }
     let is_report = args.bench || args.groups.is_some() || args.svg.is_some();
@@ -245,21 +247,44 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
         )
         .with_help(help));
     }
-    if let Some(path) = &args.nodes
-        && !path.exists()
-        && let Ok(count) = path.to_string_lossy().parse::<u32>()
-    {
-        let help = text!("did you mean `--masters {count}`?", "是不是想写 `--masters {count}`？");
-        return Err(error!("--nodes takes a file", "--nodes 的值应为文件").with_help(help));
-    }
-    let inputs = args.keys.iter().chain(&args.nodes).chain(&args.groups);
-    if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
-        return Err(error!(
-            "only one file can be read from standard input",
-            "只能从标准输入读取一个文件"
-        ));
-    }
     Ok(())
+}
+
+impl KeyInput {
+    /// Checks the options, and returns the owners of the slots. `groups` is another input file.
+    fn open(&self, groups: Option<&PathBuf>, format: Format) -> Result<SlotOwners, Error> {
+        // Reading the lists is the work, so the chart's file is checked before they are opened.
+        for list in &self.keys {
+            note_input(list);
+        }
+        if (self.null || self.raw || self.resp || self.csv) && self.keys.is_empty() {
+            return Err(error!(
+                "--null, --raw, --resp and --csv need --keys FILE",
+                "--null、--raw、--resp 和 --csv 需要与 --keys FILE 一起使用"
+            ));
+        }
+        if let Some(path) = &self.nodes
+            && !path.exists()
+            && let Ok(count) = path.to_string_lossy().parse::<u32>()
+        {
+            let help =
+                text!("did you mean `--masters {count}`?", "是不是想写 `--masters {count}`？");
+            return Err(error!("--nodes takes a file", "--nodes 的值应为文件").with_help(help));
+        }
+        let inputs = self.keys.iter().chain(&self.nodes).chain(groups);
+        if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
+            return Err(error!(
+                "only one file can be read from standard input",
+                "只能从标准输入读取一个文件"
+            ));
+        }
+        let Some(path) = &self.nodes else {
+            return Ok(format.lang().scope(|| SlotOwners::even(self.masters)));
+        };
+        let (layout, notes) = SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
+        print_notes(path, &notes);
+        Ok(layout)
+    }
 }
 
 /// Anyone who names a file most likely means the keys in it.
@@ -271,15 +296,6 @@ fn note_file_among_keys(keys: &[OsString]) {
             "这里计算的是 {file} 这个词本身的槽；要读取该文件中的键，请用 `--keys {file}`"
         ));
     }
-}
-
-fn read_layout(args: &SlotArgs) -> Result<SlotOwners, Error> {
-    let Some(path) = &args.nodes else {
-        return Ok(args.format.of_report().lang().scope(|| SlotOwners::even(args.masters)));
-    };
-    let (layout, notes) = SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
-    print_notes(path, &notes);
-    Ok(layout)
 }
 
 fn check_groups(path: &Path, layout: &SlotOwners, format: Format) -> Result<ExitCode, Error> {

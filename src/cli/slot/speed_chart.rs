@@ -1,7 +1,6 @@
-//! The chart of `slot --bench`: the time per key by its length.
+//! The chart of `bench`: the time per key by its length.
 
-use super::SlotArgs;
-use super::speed::{is_unoptimised, label, ours};
+use super::bench::{is_unoptimised, label, ours};
 use crate::keys::bench::timing::Timing;
 use crate::keys::bench::{BASELINE, BITWISE};
 use crate::lab::bounds::Value;
@@ -13,8 +12,13 @@ use engine::base::tr;
 pub(super) const LENGTHS: [f64; 6] = [9.0, 16.0, 32.0, 64.0, 256.0, 1024.0];
 
 /// Draws a line for each of the usual functions that has been timed.
-pub(super) fn svg(args: &SlotArgs, headline: &str, rows: &[Timing]) -> String {
-    let [single, batch] = ours(args.kernel.first());
+pub(super) fn svg(
+    kernel: Option<&String>,
+    are_own_keys: bool,
+    headline: &str,
+    rows: &[Timing],
+) -> String {
+    let [single, batch] = ours(kernel);
     let mut lines = Vec::from([BITWISE, BASELINE, &single, &batch].map(|name| line(rows, name)));
     lines.retain(|line| !line.points.is_empty());
     let axis = |title| Axis { title, scale: Scale::Logarithmic };
@@ -25,17 +29,23 @@ pub(super) fn svg(args: &SlotArgs, headline: &str, rows: &[Timing]) -> String {
         lines,
         guides: Vec::new(),
     });
-    Chart { title: headline.into(), subtitle: subtitle(args), caption: caption(rows), plot }.svg()
+    Chart {
+        title: headline.into(),
+        subtitle: subtitle(kernel, are_own_keys),
+        caption: caption(rows),
+        plot,
+    }
+    .svg()
 }
 
-fn subtitle(args: &SlotArgs) -> String {
-    let keys = if args.keys.is_empty() {
-        tr!("a typical mix of keys", "典型的混合键")
-    } else {
+fn subtitle(kernel: Option<&String>, are_own_keys: bool) -> String {
+    let keys = if are_own_keys {
         tr!("your keys", "你的键")
+    } else {
+        tr!("a typical mix of keys", "典型的混合键")
     };
     let fastest = crate::slot::kernels().last().map_or("", |kernel| kernel.name);
-    let kernel = args.kernel.first().map_or(fastest, String::as_str);
+    let kernel = kernel.map_or(fastest, String::as_str);
     tr!(
         "That is for {keys}. The dots are for keys of one length. Kernel: {kernel}.",
         "以上是{keys}的结果，图中每个点则只测一种长度。内核：{kernel}。"

@@ -1,4 +1,4 @@
-//! Benchmark of slot functions for `slotscope slot --bench`. `benches/slot` compiles `timing` and
+//! Benchmark of slot functions for `slotscope bench`. `benches/slot` compiles `timing` and
 //! `workload` without the simulator, so they may only use `crate::slot`.
 
 pub(crate) mod machine;

@@ -96,9 +96,9 @@ pub(super) fn is_reply(sample: &[u8]) -> bool {
 pub(super) fn read(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     if reading.wants_keys() {
         return Err(InputError::Other(tr!(
-            "this is the output of CLUSTER SLOT-STATS, which names no keys; leave out --bench and \
-             --format csv",
-            "这是 CLUSTER SLOT-STATS 的输出，其中没有键名；请去掉 --bench 和 --format csv"
+            "this is the output of CLUSTER SLOT-STATS, which names no keys; only `slot --keys` \
+             reads it, without --format csv",
+            "这是 CLUSTER SLOT-STATS 的输出，其中没有键名；只有不带 --format csv 的 `slot --keys` 能读取它"
         )));
     }
     let mut bytes = Vec::new();

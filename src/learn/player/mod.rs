@@ -40,6 +40,7 @@ pub(crate) mod pending;
 pub(crate) mod prompt;
 pub(crate) mod protection;
 pub(crate) mod run_bar;
+pub(crate) mod search;
 mod service_cache;
 pub(crate) mod slot_lookup;
 pub(crate) mod speed;

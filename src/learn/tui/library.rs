@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 use super::home::Offers;
 use super::lesson::progress::{self, Progress};
 use super::lesson::{Keeper, LessonPlayer};
+use super::picker::{Entry, List};
 use super::session::{AnyScreen, Catalog};
-use super::{SMALLEST, model::Model, picker::Entry, theme::Theme};
+use super::{SMALLEST, model::Model, theme::Theme};
+use crate::learn::player::search::Keywords;
 use crate::scenario::lesson::{Lang, Text, with_section};
 use crate::scenario::{self, Scenario, library, vary::Setting};
 use engine::base::Error;
@@ -58,6 +60,15 @@ impl Library {
         let scenario = Scenario::load(Path::new(HOME_SCENARIO))?;
         let model = self.player(&scenario, scenario.seed);
         Ok(AnyScreen::Run(Box::new(model)))
+    }
+
+    /// Returns the list of lessons and scenarios, with only the matches of a query if there is one.
+    pub(crate) fn list(&self, query: &str) -> AnyScreen {
+        let mut list = List::new(self.entries(), self.theme, self.lang);
+        if !query.is_empty() {
+            list.search_for(query);
+        }
+        AnyScreen::List(Box::new(list))
     }
 
     /// Returns the screen for a lesson or scenario.
@@ -113,14 +124,15 @@ impl Catalog for Library {
 }
 
 fn entry(name: &str, scenario: &Scenario, Progress(marks): &Progress) -> Entry {
+    let keywords = Keywords::of(name, scenario);
     let name = name.to_string();
     let title = Text { en: title(scenario, Lang::En), zh: title(scenario, Lang::Zh) };
     let Some(lesson) = &scenario.lesson else {
         let about = Text { en: scenario.teaches.join("; "), zh: String::new() };
-        return Entry { name, title, about, number: None, mark: None };
+        return Entry { name, title, about, number: None, mark: None, keywords };
     };
     let mark = marks.get(&scenario.name).copied();
-    Entry { name, title, about: lesson.goal.clone(), number: Some(lesson.order), mark }
+    Entry { name, title, about: lesson.goal.clone(), number: Some(lesson.order), mark, keywords }
 }
 
 /// Returns the title of a scenario and, for a lesson, its section of the textbook.

@@ -10,6 +10,7 @@ use ratatui::{Frame, layout::Size};
 
 use super::session::{Screen, ScreenRequest};
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
+use crate::learn::player::search::{Keywords, search};
 use crate::learn::player::words::is_listed;
 use crate::scenario::lesson::{Lang, Text, course::begins_section};
 
@@ -29,6 +30,7 @@ pub struct Entry {
     pub number: Option<u32>,
     /// The learner's progress in a lesson.
     pub mark: Option<Mark>,
+    pub keywords: Keywords,
 }
 
 impl Entry {
@@ -44,12 +46,6 @@ impl Entry {
     /// Whether this is a lesson that the learner hasn't completed.
     pub(super) fn is_unfinished(&self) -> bool {
         self.number.is_some() && !self.mark.is_some_and(|m| m.passed)
-    }
-
-    /// Returns the searchable text: the number, the title in every language, and the name.
-    pub(super) fn search_text(&self) -> String {
-        let number = self.number.map_or(String::new(), |n| n.to_string());
-        format!("{number} {} {} {}", self.title.en, self.title.zh, self.name)
     }
 }
 
@@ -116,6 +112,13 @@ impl List {
         list
     }
 
+    /// Shows the matches of a query, and selects the best one.
+    pub(super) fn search_for(&mut self, query: &str) {
+        self.query = Some(query.into());
+        self.chosen = 0;
+        self.update_rows();
+    }
+
     /// Selects an entry and opens its folder.
     pub(super) fn choose(&mut self, entry: usize) {
         let Some(folder) = self.entries.get(entry).map(Entry::folder) else {
@@ -138,17 +141,13 @@ impl List {
 
     fn update_rows(&mut self) {
         self.rows = match &self.query {
-            Some(query) => self.matching_rows(query),
+            Some(query) => {
+                let found = search(query, self.entries.iter().map(|entry| &entry.keywords));
+                found.into_iter().map(ListRow::Entry).collect()
+            }
             None => self.folder_rows(),
         };
         self.move_selection(0);
-    }
-
-    fn matching_rows(&self, query: &str) -> Vec<ListRow> {
-        let all = self.entries.iter().enumerate();
-        let mut found = Vec::from_iter(all.filter_map(|(i, it)| Some((rank(query, it)?, i))));
-        found.sort_unstable();
-        found.into_iter().map(|(_, i)| ListRow::Entry(i)).collect()
     }
 
     fn folder_rows(&self) -> Vec<ListRow> {
@@ -366,20 +365,6 @@ impl List {
             _ => {}
         }
     }
-}
-
-/// Returns `None` unless an entry has every word of a query. The lowest rank is the best.
-fn rank(query: &str, entry: &Entry) -> Option<usize> {
-    const MID_WORD_PENALTY: usize = 4;
-    let text = entry.search_text().to_lowercase();
-    let mut rank = 0;
-    for word in query.to_lowercase().split_whitespace() {
-        let (before, after) = text.split_once(word)?;
-        rank += usize::from(!before.is_empty())
-            + usize::from(after.starts_with(char::is_alphanumeric))
-            + usize::from(before.ends_with(char::is_alphanumeric)) * MID_WORD_PENALTY;
-    }
-    Some(rank)
 }
 
 impl Screen for List {

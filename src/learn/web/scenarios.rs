@@ -1,7 +1,10 @@
 //! Finds the scenario that the page asks for, and lists the built-in ones.
 
+use std::sync::LazyLock;
+
 use serde_json::{Value, json};
 
+use crate::learn::player::search::{Keywords, search};
 use crate::learn::player::words;
 use crate::scenario::console::steps;
 use crate::scenario::lesson::course;
@@ -58,6 +61,15 @@ fn unknown_scenario(name: &str, request: &Value) -> String {
 pub fn library(lang: Lang) -> Value {
     let all = scenario::library::scenarios();
     all.iter().map(|(path, scenario)| library_entry(path, scenario, lang)).collect()
+}
+
+/// Returns the positions in the [`library`] that match a query, the best one first.
+pub(super) fn search_library(query: &str) -> Value {
+    static ALL: LazyLock<Vec<Keywords>> = LazyLock::new(|| {
+        let all = scenario::library::scenarios();
+        all.iter().map(|(path, scenario)| Keywords::of(path, scenario)).collect()
+    });
+    search(query, &*ALL).into()
 }
 
 fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {

@@ -3,7 +3,8 @@
 
 use serde_json::{Value, json};
 
-use super::{Reply, Session, library, misuse, scenarios::settings, source};
+use super::scenarios::{search_library, settings};
+use super::{Reply, Session, library, misuse, source};
 use crate::learn::player::comparison::{PairedPlayer, Subject, SweptRun};
 use crate::learn::player::path::LessonPath;
 use crate::scenario::{Directives, Secrets, Source, vary::Setting};
@@ -51,6 +52,7 @@ impl Tab {
                 Ok(info)
             }
             Some("library") => Ok(library(lang)),
+            Some("search") => Ok(search_library(request["query"].as_str().unwrap_or_default())),
             _ => {
                 let session = self.session.as_mut().ok_or_else(|| misuse("no run is open"))?;
                 let end = session.end;

@@ -22,7 +22,8 @@ fn help_lists_each_command_in_one_line() {
     let help = output(program(["--help"]).env_remove("COLUMNS")).out;
     let commands = help.split_once("Options:").expect("options").0;
     assert!(!commands.contains("\n   "), "a description is wrapped:\n{help}");
-    assert!(help.contains("Hash slots:\n  slot ") && !help.contains("  shot "), "{help}");
+    assert!(help.contains("Learn:\n  learn "), "{help}");
+    assert!(help.contains("Hash slots:\n  bench ") && !help.contains("  shot "), "{help}");
 }
 
 #[test]
@@ -58,7 +59,7 @@ fn each_help_page_has_two_or_three_examples() {
 fn section(example: &str) -> String {
     let words = Vec::from_iter(example.split(' '));
     let (needs, line) = match words[1..] {
-        ["play", ..] => ("<!-- needs: a terminal -->\n", example.into()),
+        ["play" | "learn", ..] => ("<!-- needs: a terminal -->\n", example.into()),
         ["serve", ..] => {
             ("", format!("timeout --preserve-status 3 {example} --port 0 --control 0"))
         }

@@ -27,13 +27,14 @@ do.kill = 'n1'
 const LESSON: &str = include_str!("../../../scenarios/lessons/06-hash-slots.toml");
 
 /// A command, its scenario, the rest of its arguments, and its exit code.
-const SAMPLES: [(&str, &str, &str, i32); 19] = [
+const SAMPLES: [(&str, &str, &str, i32); 20] = [
     ("run", CUT_SHORT, "", 0),
     ("run", CUT_SHORT, "--set seed=3 --version redis-7.2 --format json", 0),
     ("run", WITH_CONF, "", 0),
     ("explain", CUT_SHORT, "--no-plan", 0),
     ("play", CUT_SHORT, "--set seed=3 --picture out/p.svg", 0),
     ("export", CUT_SHORT, "--sweep cluster-node-timeout=200,1500 --svg out/p.svg", 0),
+    ("learn", LESSON, "--picture out/p.svg", 0),
     ("lessons", LESSON, "", 0),
     ("export", CUT_SHORT, "--set seed=3 --svg out/p.svg --deploy out/servers", 0),
     ("lab", CUT_SHORT, "--trials 1", 0),
@@ -51,7 +52,7 @@ const SAMPLES: [(&str, &str, &str, i32); 19] = [
 ];
 
 /// The commands that read no scenario file.
-const OTHERS: [&str; 5] = ["new", "scenarios", "lab merge", "ingest", "slot"];
+const OTHERS: [&str; 6] = ["new", "scenarios", "lab merge", "ingest", "slot", "bench"];
 
 struct Feed {
     path: &'static str,

@@ -13,7 +13,7 @@ use crate::support::program::{Output, output, program};
 
 /// The options and arguments with a path that is only read.
 const INPUTS: &str = "
-    lab budget --server,
+    bench LISTS, bench --keys, bench --nodes, lab budget --server, learn LESSON,
     explain FILE, explain --server, explain --verify, export FILE,
     hunt FILE, hunt --known, hunt --server, hunt --verify, ingest LOGS,
     lab FILES, lab --compare, lab --server, lab budget FILE, lab merge DIRS,
@@ -26,6 +26,7 @@ const INPUTS: &str = "
 /// has the files that it writes, if `out` is not the only one.
 const DERIVED: &[&str] = &[
     "play --picture | s.toml",
+    "learn --picture | 1",
     "lessons --svg | 1",
     "run --trace | s.toml",
     "run --svg | s.toml",
@@ -48,6 +49,7 @@ const DERIVED: &[&str] = &[
     "lab no-return --svg | s.toml 'n_failovers > 0' --branches 2 --points 2",
     "ingest --trace | old/logs",
     "slot --svg | --keys old/keys.txt",
+    "bench --svg | old/keys.txt --kernel portable",
     "hunt --report | s.toml --seeds 1..1 --faults kill | out/seeds.jsonl out/runs.jsonl \
      out/search.json",
     "serve --install-shims | | out/redis-server out/redis-sentinel",

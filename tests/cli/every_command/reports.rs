@@ -183,8 +183,8 @@ fn optimised_every_command_has_a_readable_report() {
         }
     }
     // The figures of a benchmark differ from run to run.
-    let bench = case("slot --bench").run("zh", &[]).text();
-    flaws.extend(case("slot --bench").flaws_of_text("zh", &bench));
+    let bench = case("bench").run("zh", &[]).text();
+    flaws.extend(case("bench").flaws_of_text("zh", &bench));
     assert!(bench.lines().count() <= 24, "{bench}");
     assert_none(&flaws);
 }

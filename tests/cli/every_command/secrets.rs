@@ -55,7 +55,7 @@ const STORIES: &[(i32, &[&str])] = &[
             "play inline.toml --sweep tls-key-file-pass=made-up-A,made-up-B --picture b.svg",
         ],
     ),
-    (0, &["play all.toml SET --at 750ms --picture a.svg"]),
+    (0, &["play all.toml SET --at 750ms --picture a.svg", "learn all.toml SET --picture a.svg"]),
     (
         0,
         &[
@@ -88,6 +88,7 @@ const STORIES: &[(i32, &[&str])] = &[
     ),
     // Mistakes, whose errors quote the input.
     (2, &["new --from URL", "slot --keys URL", "slot --nodes=URL a", "ingest URL", "what-if URL"]),
+    (2, &["learn URL", "bench URL", "bench --keys URL", "bench --nodes URL"]),
     (2, &["run URL", "lessons URL", "scenarios URL", "verify URL", "what-if all.toml --hosts URL"]),
     (
         2,
@@ -113,7 +114,7 @@ const STORIES: &[(i32, &[&str])] = &[
 ];
 
 /// Options that write no secret, because nothing that they read has one, or that other tests cover.
-const OTHER_PATHS: [&str; 17] = [
+const OTHER_PATHS: [&str; 18] = [
     "export --deploy",
     "export --site",
     "serve --install-shims",
@@ -121,6 +122,7 @@ const OTHER_PATHS: [&str; 17] = [
     "lessons --svg",
     "lessons --replay",
     "slot --svg",
+    "bench --svg",
     "slot --groups",
     "hunt --known",
     "what-if --save",

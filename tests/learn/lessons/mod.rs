@@ -20,7 +20,7 @@ use crate::support::program::{output, program};
 use crate::support::sweep;
 use crate::support::transcript::transcripts;
 
-transcripts![list, replay];
+transcripts![learn, list, replay];
 
 pub const SMALL: &str = include_str!("small.toml");
 

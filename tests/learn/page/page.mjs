@@ -115,6 +115,11 @@ step("the first screen offers lesson 1 at every size", async () => {
     [],
   );
   assert.match(await page.locator("#list li").first().innerText(), /§5\./);
+  for (const query of ["lesson 8", "5.3.3", "哈希标签"]) {
+    await page.locator("#list input[type=search]").fill(query);
+    assert.match(await page.locator("#list li").first().innerText(), /§5\.3\.3/, query);
+  }
+  await page.locator("#list input[type=search]").fill("");
 
   // The offer follows the progress.
   await storeFinished(page, lessons[0]);

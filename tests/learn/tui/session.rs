@@ -407,12 +407,13 @@ fn lists_lessons_and_groups() {
 fn searches_names_titles_and_numbers_in_both_languages() {
     let mut user = Visitor::new(Lang::En, (120, 36));
     for (query, found) in [
-        ("frozen", "frozen-master"),
-        ("split-vote", "split-vote"),
-        ("18", "18"),
-        ("丢失的写", "20"),
+        ("frozen", "play frozen-master"),
+        ("split-vote", "play split-vote"),
+        ("lesson 18", "learn 18"),
+        ("5.3.3", "learn 8"),
+        ("丢失的写", "learn 20"),
     ] {
-        user.enter("lessons").type_in("/").type_in(query).sees(&format!("slotscope play {found}"));
+        user.enter("lessons").type_in("/").type_in(query).sees(&format!("slotscope {found}"));
         user.press(KeyCode::Esc)
             .sees("lessons completed")
             .press(KeyCode::Esc)
@@ -420,7 +421,7 @@ fn searches_names_titles_and_numbers_in_both_languages() {
     }
     user.enter("lessons")
         .type_in("/nothing like this")
-        .sees("No name or title contains")
+        .sees("No lesson or scenario matches")
         .press(KeyCode::Enter)
         .sees("search:");
 }

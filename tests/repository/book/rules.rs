@@ -82,7 +82,7 @@ pub fn invalid_commands(page: &Page) -> Vec<(usize, String)> {
 
 fn check_arguments(program: &mut clap::Command, words: &[String]) -> Result<(), String> {
     let is_placeholder = |word: &str| word.contains("..") || word.contains(char::is_uppercase);
-    let mut matches = match program.try_get_matches_from_mut(without_alias(words)) {
+    let mut matches = match program.try_get_matches_from_mut(words) {
         Ok(matches) => matches,
         // The text may name a command or an option without its values.
         Err(e) if matches!(e.kind(), ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand) => {
@@ -105,17 +105,6 @@ fn check_arguments(program: &mut clap::Command, words: &[String]) -> Result<(), 
         }
     }
     Ok(())
-}
-
-/// The program replaces its aliases before clap sees them.
-fn without_alias(words: &[String]) -> Vec<&str> {
-    let mut words = Vec::from_iter(words.iter().map(String::as_str));
-    match words.get(1) {
-        Some(&"learn") => words[1] = "play",
-        Some(&"bench") => words[1] = "slot",
-        _ => {}
-    }
-    words
 }
 
 #[test]

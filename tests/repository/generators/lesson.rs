@@ -94,9 +94,9 @@ fn add_invitation(out: &mut String, name: &str, lesson: &Lesson, images: &str, l
     let number = lesson.order;
     *out += &tr!(
         lang,
-        "In a terminal: `slotscope play {number}`. Or read on, and guess before you open an \
+        "In a terminal: `slotscope learn {number}`. Or read on, and guess before you open an \
          answer.\n\n",
-        "在终端里：`slotscope --lang zh play {number}`。也可以接着读下去：\
+        "在终端里：`slotscope learn {number} --lang zh`。也可以接着读下去：\
          先猜一猜，再展开答案。\n\n"
     );
 }

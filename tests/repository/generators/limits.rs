@@ -99,7 +99,7 @@ fn input_limits() -> Vec<Limit> {
         ),
         Limit::new("a key in a list of keys", size(limits::MAX_KEY_BYTES as u64))
             .with_effect("rejected, as in Redis"),
-        Limit::new("keys for `slot --bench`", size(limits::MAX_TIMED_BYTES as u64)),
+        Limit::new("keys for `bench`", size(limits::MAX_TIMED_BYTES as u64)),
         Limit::new("file with replies to CLUSTER SLOT-STATS", size(limits::MAX_REPLY_BYTES)),
         Limit::new("a group of keys for `slot --groups`", size(limits::MAX_GROUP_BYTES as u64)),
         Limit::new("a row of a table of keys or hosts", size(limits::MAX_ROW_BYTES as u64)),

@@ -46,6 +46,13 @@ pub(crate) fn users_path() -> Option<PathBuf> {
     path(crate::support::platform::state_folder(), crate::support::platform::home_folder())
 }
 
+/// Returns the number of the first lesson that this user has not solved.
+pub(crate) fn lesson_to_continue() -> Option<u32> {
+    let Progress(marks) = users_path().map(|path| Progress::load(&path)).unwrap_or_default();
+    let is_open = |name: &String| !marks.get(name).is_some_and(|mark| mark.passed);
+    Some(crate::scenario::library::names_in("lessons").iter().position(is_open)? as u32 + 1)
+}
+
 /// How long to wait for another process to release the lock before writing the file anyway.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -31,7 +31,13 @@ const KEYS: [(&str, Localized); 8] = [
     ("↑ ↓", localized("select", "选择")),
     ("enter", localized("start; open or close a group", "开始；展开或收起一组")),
     ("1-23", localized("select a lesson by its number", "按编号选课程")),
-    ("/", localized("search names and titles, in both languages", "搜索名称和标题，中英文都可以")),
+    (
+        "/",
+        localized(
+            "search by topic or section, in both languages",
+            "按主题或小节搜索，中英文都可以",
+        ),
+    ),
     ("esc", localized("go back", "返回")),
     ("q", localized("quit", "退出")),
     ("✓  …", localized("completed lesson, started lesson", "完成的课程，开始了的课程")),
@@ -73,8 +79,7 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
         }
     }
     if list.rows.is_empty() {
-        let none =
-            localized("   No name or title contains this.", "   没有名称或标题包含这段文字。");
+        let none = localized("   No lesson or scenario matches this.", "   没有匹配的课程或场景。");
         put(frame, rows, 0, none.get(list.lang), theme.style(Ink::Text));
     }
     let below = list.rows.len().saturating_sub(first + room);
@@ -204,8 +209,10 @@ fn about_below(list: &List, entry: &Entry, frame: &mut Frame<'_>, all: Rect) {
 
 /// Draws the description of the selected entry, with the command that opens it from the shell.
 fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
-    let name = entry.number.map_or(list.short_name(entry).to_string(), |n| n.to_string());
-    let command = ["slotscope", "play", &name].join(" ");
+    let command = match entry.number {
+        Some(number) => format!("slotscope learn {number}"),
+        None => format!("slotscope play {}", list.short_name(entry)),
+    };
     let paragraphs = [
         (entry.title.get(list.lang), Ink::Strong),
         (entry.about.get(list.lang), Ink::Text),

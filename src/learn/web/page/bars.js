@@ -7,7 +7,6 @@ const SCALE_SIZE = 11;
 /** The widths in the lens of a neighbouring slot, and of a node that has keys of the subject. */
 const LENS_CELL = 50;
 const LEAST_LENS_PART = 116;
-const LENS_GAP = 3;
 
 /** @param {number} part */
 const percent = (part) => `${(100 * part).toFixed(3)}%`;
@@ -162,7 +161,7 @@ function drawLens(lens) {
     const partWidth = Math.max(LEAST_LENS_PART, ...keys.map((key) => textWidth(key, 12) + 16));
     const subject = partWidth * (lens.believer ? 1 : Math.max(1, lens.parts.length));
     const room = width - subject - textWidth(lens.believer, SCALE_SIZE, 600);
-    const reach = Math.max(1, Math.floor(room / (LENS_CELL + LENS_GAP) / 2));
+    const reach = Math.max(1, Math.floor(room / LENS_CELL / 2));
     const near = lens.cells.filter((cell) => Math.abs(cell.slot - lens.slot) <= reach);
     const believer = lens.believer ? el("b", {}, lens.believer) : "";
     return [

@@ -63,10 +63,10 @@ function listRow({ name, title, lesson, section, core }) {
 }
 
 function drawList() {
-  const wanted = searchInput.value.toLowerCase();
-  const found = library().filter(({ name, title, section, isListed }) =>
-    wanted ? `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted) : isListed,
-  );
+  const query = searchInput.value.trim();
+  const found = query
+    ? ask({ do: "search", query }).map((at) => library()[at])
+    : library().filter((entry) => entry.isListed);
   const rows = [...new Set(found.map((entry) => entry.group))].flatMap((group) => [
     el("h3", {}, group),
     el("ul", {}, ...found.filter((entry) => entry.group === group).map(listRow)),
@@ -84,6 +84,13 @@ async function showList() {
   loadFinished();
   drawList();
   listDialog.showModal();
+}
+
+/** Opens the list with only the matches of a query. @param {string} query */
+async function showMatches(query) {
+  await showList();
+  searchInput.value = query;
+  if (listDialog.open) drawList();
 }
 
 searchInput.oninput = drawList;

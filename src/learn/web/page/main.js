@@ -291,7 +291,8 @@ prefersDark.addEventListener("change", redraw);
 new ResizeObserver(redraw).observe($("stage"));
 
 (async () => {
-  const asked = new URLSearchParams(location.hash.slice(1)).get("lang") ?? stored("slotscope.lang");
+  const options = new URLSearchParams(location.hash.slice(1));
+  const asked = options.get("lang") ?? stored("slotscope.lang");
   if (asked) lang = asked === "zh" || asked === "1" ? 1 : 0;
   const theme = stored("slotscope.theme");
   if (theme) document.documentElement.dataset.theme = theme;
@@ -332,6 +333,7 @@ new ResizeObserver(redraw).observe($("stage"));
       note(why, true);
     }
   }
+  if (options.has("list")) await showMatches(options.get("list") ?? "");
   if (!view.live) $("wait").hidden = true;
   addEventListener("hashchange", () => location.hash && visit(location.hash));
   document.body.dataset.ready = "yes";

@@ -8,6 +8,8 @@ type NodeIndex = number;
 interface Requests {
   open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[]; sweep: string[] }, Info];
   library: [{}, LibraryEntry[]];
+  /** The reply has positions in the library, the best match first. */
+  search: [{ query: string }, number[]];
   /** The lessons that were finished, here or in the terminal. Only the program answers it. */
   finished: [{}, string[]];
   info: [{}, Info];
