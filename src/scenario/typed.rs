@@ -5,25 +5,36 @@ use engine::base::Address;
 use engine::redis::tools::cli::{DEFAULT_PORT, has_subcommand};
 use engine::world::plan::NodeSpec;
 
-/// Returns the position of the first `mark` that stands alone and outside quotes.
-fn find_mark(line: &str, mark: char) -> Option<usize> {
+/// Returns the positions of the characters outside quotes, and of the opening quotes.
+pub(crate) fn unquoted(line: &str) -> Vec<usize> {
+    let mut positions = Vec::new();
     let mut quote = None;
-    let mut previous = ' ';
-    let mut chars = line.char_indices().peekable();
-    while let Some((i, c)) = chars.next() {
-        let ends_word = chars.peek().is_none_or(|(_, next)| next.is_whitespace());
+    let mut chars = line.char_indices();
+    while let Some((at, c)) = chars.next() {
         match quote {
-            Some('"') if c == '\\' => {
+            Some(open) if c == '\\' && (open == '"' || line[at..].starts_with("\\'")) => {
                 chars.next();
             }
             Some(open) if c == open => quote = None,
-            None if c == '"' || c == '\'' => quote = Some(c),
-            None if c == mark && previous.is_whitespace() && ends_word => return Some(i),
-            _ => {}
+            Some(_) => {}
+            None => {
+                positions.push(at);
+                if c == '"' || c == '\'' {
+                    quote = Some(c);
+                }
+            }
         }
-        previous = c;
     }
-    None
+    positions
+}
+
+/// Returns the position of the first `mark` that stands alone and outside quotes.
+fn find_mark(line: &str, mark: char) -> Option<usize> {
+    let is_gap = |c: Option<char>| c.is_none_or(char::is_whitespace);
+    unquoted(line).into_iter().find(|&at| {
+        let after = line[at..].strip_prefix(mark);
+        is_gap(line[..at].chars().next_back()) && after.is_some_and(|it| is_gap(it.chars().next()))
+    })
 }
 
 pub(crate) fn without_comment(line: &str) -> &str {

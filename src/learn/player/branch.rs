@@ -8,6 +8,7 @@ use crate::analysis::explain::RunningPromotions;
 use crate::learn::player::adviser::{Consultation, needs_time};
 use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::stage::{self, Scene, look_ahead, rewind_to_command};
+use crate::learn::player::typed_commands::{TypedCommand, TypedCommands};
 use crate::learn::player::{accounts::Accounts, failovers, outline::Outline, totals::Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Error, Id, Lang, SimTime};
@@ -34,6 +35,7 @@ pub(crate) struct Branch {
     pub forked_at: Option<SimTime>,
     /// The index of the parent branch.
     pub parent: Option<usize>,
+    pub typed: TypedCommands,
     timelines: BranchTimelines,
     lanes: Lanes,
     promotions: RunningPromotions,
@@ -105,6 +107,7 @@ impl Branch {
             name: None,
             forked_at: None,
             parent: None,
+            typed: TypedCommands::default(),
             lanes: Lanes::new(&ahead.world().plan),
             promotions: RunningPromotions::default(),
             roles: Vec::new(),
@@ -120,6 +123,7 @@ impl Branch {
         Branch {
             forked_at: Some(t),
             roles: self.roles.clone(),
+            typed: self.typed.clone(),
             ..Branch::of(self.current_timeline().clone())
         }
     }
@@ -326,7 +330,13 @@ impl Branch {
     /// Returns the moment for which the branch has been prepared.
     pub fn moment(&self, lang: Lang) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();
-        stage::RunMoment { timeline, lanes: &self.lanes, accounts: &self.accounts, lang }
+        stage::RunMoment {
+            timeline,
+            typed: &self.typed,
+            lanes: &self.lanes,
+            accounts: &self.accounts,
+            lang,
+        }
     }
 
     /// Like [`Branch::moment`], for the coach.
@@ -342,7 +352,15 @@ impl Branch {
         for action in actions {
             timeline.act(action);
         }
+        self.typed.forget_after(t);
         self.restart_accounts();
+    }
+
+    /// Keeps the line that the latest action came from.
+    pub fn keep_typed(&mut self, typed: Option<TypedCommand>) {
+        if let (Some(typed), Some(&(at, _))) = (typed, self.actions().last()) {
+            self.typed.insert(at, typed);
+        }
     }
 
     fn restart_accounts(&mut self) {

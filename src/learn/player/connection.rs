@@ -1,47 +1,55 @@
 //! `redis-cli -c -p 7000` without a command: the console's prompt stands in for an interactive
 //! redis-cli.
 
+use super::reshard_questions::ReshardQuestions;
 use super::stage::StageFrame;
 use super::text::seconds;
 use super::transcript::{CommandStatus, exchanges};
 use crate::scenario::console::verb_line::parse_duration;
-use crate::scenario::console::{self, Request, named};
+use crate::scenario::console::{self, Request, named, shell};
 use engine::base::{Address, Error, Id, Lang, SimTime, tr};
-use engine::redis::tools::cli::{CommandLine, Operation};
+use engine::redis::tools::cli::{CommandLine, Invocation, Operation};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
 use engine::world::time_travel::Timeline;
 
 /// The redis-cli that the prompt stands for.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct PromptConnection {
     pub node: usize,
+    /// Whether the user has started redis-cli, so that `exit` ends only that.
+    pub is_open: bool,
     follows_redirects: bool,
     /// When it sent a command whose redirections it has yet to follow.
     sent_at: Option<SimTime>,
     /// When the command was sent whose reply `clear` has removed.
     cleared: Option<SimTime>,
+    /// The port in the name of the folder that `cd` has entered.
+    pub folder_port: Option<u16>,
+    pub reshard: Option<ReshardQuestions>,
 }
 
 impl PromptConnection {
-    /// Returns the connection that a line opens, if it has only options that lead to a node.
-    pub fn opened_by(line: &str, plan: &Plan) -> Option<PromptConnection> {
-        let with_command = console::parse(&format!("{line} PING"), plan, 0).ok()?;
-        let Request::Do(actions) = with_command else { return None };
-        let [Action::RedisCli { words, .. }] = &actions[..] else { return None };
-        let Operation::Command(call) = CommandLine::parse(words).ok()?.operation else {
-            return None;
+    /// Connects to a node, if a line has only the options of redis-cli. Returns whether it has.
+    pub fn open(&mut self, line: &str, plan: &Plan) -> Result<bool, Error> {
+        let Some(call) = call_without_command(line, plan) else { return Ok(false) };
+        let Some(node) = plan.nodes.iter().position(|node| node.listens_at(call.addr)) else {
+            return Err(Error::new(shell::nobody_listens(plan, &call.addr.to_string())));
         };
-        if call.words.len() > 1 || call.database != 0 {
-            return None;
-        }
-        let node = plan.nodes.iter().position(|node| node.listens_at(call.addr))?;
-        let follows_redirects = call.follows_redirects;
-        Some(PromptConnection { node, follows_redirects, ..PromptConnection::default() })
+        self.sent_at = None;
+        self.node = node;
+        self.is_open = true;
+        self.follows_redirects = call.follows_redirects;
+        Ok(true)
     }
 
-    pub fn greeting(self, plan: &Plan, lang: Lang) -> String {
+    pub fn close(&mut self) {
+        self.is_open = false;
+        self.follows_redirects = false;
+    }
+
+    pub fn greeting(&self, plan: &Plan, lang: Lang) -> String {
         let node = &plan.nodes[self.node].name;
         if self.follows_redirects {
             tr!(
@@ -54,7 +62,7 @@ impl PromptConnection {
         }
     }
 
-    /// Like [`console::parse`]. Unless the line names a node, SENTINEL goes to a sentinel, and
+    /// Like [`console::parse_command`]. Unless the line names a node, SENTINEL goes to a sentinel, and
     /// after `redis-cli -c` a command follows redirections.
     pub fn parse(&mut self, line: &str, world: &World, node: usize) -> Result<Request, Error> {
         let plan = &world.plan;
@@ -62,17 +70,21 @@ impl PromptConnection {
             let end = world.since_formed(world.now()) + parse_duration(time)?.0 as i64;
             return Ok(Request::GoTo(seconds(end, 6)));
         }
-        let request = console::parse(line, plan, node)?;
+        let request = console::parse_command(line, plan, node)?;
         let Request::Do(actions) = &request else { return Ok(request) };
-        let [Action::Command { words: command, .. }] = &actions[..] else { return Ok(request) };
-        if named(line.trim()).is_some() {
+        let [action @ Action::Command { words: command, .. }] = &actions[..] else {
+            return Ok(request);
+        };
+        // A prompt with an address has been pasted from the redis-cli that this stands for.
+        if named(line).is_some_and(|(name, _)| plan.nodes.iter().any(|it| it.is_called_by(name))) {
             return Ok(request);
         }
+        let node = addressee(action, plan).unwrap_or(node);
         if command[0].eq_ignore_ascii_case("sentinel")
             && plan.nodes[node].sentinel.is_none()
             && let Some(sentinel) = plan.nodes.iter().position(|it| it.sentinel.is_some())
         {
-            return console::parse(line, plan, running_node(world, sentinel));
+            return console::parse_command(line, plan, running_node(world, sentinel));
         }
         if !self.follows_redirects {
             return Ok(request);
@@ -110,6 +122,25 @@ impl PromptConnection {
         self.sent_at = None;
         Some(timeline.world().host_at(sent.redirects.last()?.to)?.index())
     }
+}
+
+fn call_without_command(line: &str, plan: &Plan) -> Option<Invocation> {
+    let with_command = console::parse_command(&format!("{line} PING"), plan, 0).ok()?;
+    let Request::Do(actions) = with_command else { return None };
+    let [Action::RedisCli { words, .. }] = &actions[..] else { return None };
+    match CommandLine::parse(words).ok()?.operation {
+        Operation::Command(call) if call.words.len() == 1 && call.database == 0 => Some(call),
+        _ => None,
+    }
+}
+
+/// Returns the node that an action sends its Redis command to first.
+pub(super) fn addressee(action: &Action, plan: &Plan) -> Option<usize> {
+    let Action::RedisCli { words, .. } = action else {
+        return plan.nodes.iter().position(|node| Some(&*node.name) == action.node());
+    };
+    let Operation::Command(call) = CommandLine::parse(words).ok()?.operation else { return None };
+    plan.nodes.iter().position(|node| node.listens_at(call.addr))
 }
 
 /// Returns the time of the latest command, unless that is a step of the scenario.

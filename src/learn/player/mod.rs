@@ -39,8 +39,10 @@ pub(crate) mod path;
 pub(crate) mod pending;
 pub(crate) mod prompt;
 pub(crate) mod protection;
+mod reshard_questions;
 pub(crate) mod run_bar;
 pub(crate) mod search;
+mod server_log;
 mod service_cache;
 pub(crate) mod slot_lookup;
 pub(crate) mod speed;
@@ -48,6 +50,7 @@ pub(crate) mod stage;
 pub mod text;
 pub mod totals;
 pub mod transcript;
+pub(crate) mod typed_commands;
 pub mod words;
 
 /// The largest deployment, in nodes, for which the player runs copies between frames.

@@ -2,13 +2,20 @@
 
 use super::branches::Branches;
 use super::coach::Coach;
-use super::connection::{PromptConnection, running_node};
-use super::{adviser, slot_lookup};
+use super::connection::{PromptConnection, addressee, running_node};
+use super::reshard_questions::ReshardQuestions;
+use super::typed_commands::{TypedCommand, no_output};
+use super::{adviser, server_log, slot_lookup};
 use crate::scenario::console::checks::{self, CheckedActions};
 use crate::scenario::console::{self, Request, files, launch, shell, steps};
-use crate::scenario::{Scenario, Source};
-use engine::base::{Error, Lang, Localized, SimTime, error, localized, tr};
-use engine::world::World;
+use crate::scenario::console::{prefix::without_prefix, shell_line::ShellLine};
+use crate::scenario::{Scenario, Secrets, Source};
+use engine::base::{Error, Id, Lang, Localized, SimTime, localized, tr};
+use engine::trace::HostId;
+use engine::world::{World, plan::Action, probe::view::Process};
+
+const ASK_THE_NODES: Localized =
+    localized("Here you have to ask the nodes.", "这里只能向节点查询。");
 
 pub(crate) const LOCKED: Localized = localized(
     "No command can run at this step of the lesson. Go on with it first.",
@@ -42,6 +49,7 @@ impl ProgramWord {
 /// What a front end must do for a line.
 pub(crate) enum LineOutcome {
     Nothing,
+    Note(String),
     /// The line ended with `\`. This text returns to the prompt.
     Unfinished(String),
     Program(ProgramWord),
@@ -61,7 +69,8 @@ pub(crate) enum LineOutcome {
         scenario: Box<Scenario>,
         note: String,
     },
-    Act(CheckedActions),
+    /// Applies the actions, and lets the branch keep the line.
+    Act(CheckedActions, Option<TypedCommand>),
     GoTo {
         time: SimTime,
         note: Option<String>,
@@ -83,14 +92,37 @@ pub(crate) struct Prompt<'a> {
 }
 
 impl Prompt<'_> {
-    /// Reads a line whose passwords have been replaced.
+    /// Reads a line that has been [`cleaned`].
     pub fn read(mut self, line: &str) -> Result<LineOutcome, Error> {
-        let line = line.trim();
         if shell::is_blank(line) {
             return Ok(LineOutcome::Nothing);
         }
         if let Some(beginning) = line.strip_suffix('\\') {
             return Ok(LineOutcome::Unfinished(format!("{beginning} ")));
+        }
+        let line = ShellLine::parse(line)?;
+        Ok(match self.read_command(&line)? {
+            LineOutcome::Print(lines) => {
+                let lines = line.pipeline.filter(lines);
+                LineOutcome::Print(if lines.is_empty() {
+                    vec![no_output(self.lang)]
+                } else {
+                    lines
+                })
+            }
+            outcome => outcome,
+        })
+    }
+
+    fn read_command(&mut self, typed: &ShellLine) -> Result<LineOutcome, Error> {
+        let line = &*self.in_folder(&typed.command);
+        if self.ends_redis_cli(line) {
+            self.connection.close();
+            return Ok(LineOutcome::Note(tr!(
+                self.lang,
+                "redis-cli has ended.",
+                "redis-cli 已退出。"
+            )));
         }
         if let Some(word) = ProgramWord::parse(line) {
             return Ok(LineOutcome::Program(word));
@@ -111,16 +143,71 @@ impl Prompt<'_> {
         if let Some(files) = files::list(line, self.world(), self.lang) {
             return Ok(LineOutcome::Print(files?));
         }
+        if let Some(path) = &typed.log {
+            return self.read_log(path);
+        }
+        if let Some(port) = line.strip_prefix("cd ").and_then(launch::port_in_path) {
+            self.connection.folder_port = Some(port);
+            return Ok(LineOutcome::Note(tr!(
+                self.lang,
+                "`redis-server redis.conf` now starts the node with port {port}.",
+                "现在 `redis-server redis.conf` 会启动端口为 {port} 的节点。"
+            )));
+        }
         if let Some(added) = self.add_nodes_of(line)? {
             return Ok(added);
         }
-        if let Some(connection) = PromptConnection::opened_by(line, &self.world().plan) {
-            return Ok(self.connect(connection));
-        }
+        self.read_request(line, typed)
+    }
+
+    /// Reads a line for the nodes or for the parser, which may answer a question of redis-cli.
+    fn read_request(&mut self, line: &str, typed: &ShellLine) -> Result<LineOutcome, Error> {
         let world = self.branches.current().current_timeline().world();
+        let mut line = line.to_string();
+        let reshard = &mut self.connection.reshard;
+        let is_answer = reshard.as_mut().is_some_and(|it| it.take_answer(&line, &world.plan));
+        let begun = ReshardQuestions::begin(&line, &world.plan)?;
+        if let Some(questions) = if is_answer { reshard.take() } else { begun } {
+            if let Some(question) = questions.open_question(self.lang) {
+                *reshard = Some(questions);
+                return Ok(LineOutcome::Print(vec![question]));
+            }
+            line = questions.line;
+        }
+        if self.connection.open(&line, &world.plan)? {
+            return Ok(self.greet());
+        }
         let node = prompt_node(world, self.selected, self.is_blind);
-        let request = self.connection.parse(line, world, node)?;
-        self.answer(request)
+        let request = self.connection.parse(&line, world, node)?;
+        self.answer(request, typed)
+    }
+
+    /// Gives a server the port of the folder that it is started in, unless the line has one.
+    fn in_folder(&self, line: &str) -> String {
+        let starts_server =
+            line.starts_with("redis-server ") || line.starts_with("redis-sentinel ");
+        let has_port = line.contains("--port") || launch::port_in_path(line).is_some();
+        match self.connection.folder_port {
+            Some(port) if starts_server && !has_port => format!("{line} --port {port}"),
+            _ => line.into(),
+        }
+    }
+
+    fn ends_redis_cli(&self, line: &str) -> bool {
+        let is_exit = |word: &str| ["exit", "quit"].iter().any(|it| word.eq_ignore_ascii_case(it));
+        match console::named(line) {
+            Some((prompt, word)) => prompt.contains(':') && is_exit(word.trim()),
+            None => self.connection.is_open && is_exit(line),
+        }
+    }
+
+    fn read_log(&self, path: &str) -> Result<LineOutcome, Error> {
+        if self.is_blind {
+            return Err(Error::new(ASK_THE_NODES));
+        }
+        let world = self.world();
+        let node = server_log::owner(path, &world.plan, self.selected);
+        Ok(LineOutcome::Print(server_log::lines(world, node)))
     }
 
     fn world(&self) -> &World {
@@ -143,33 +230,61 @@ impl Prompt<'_> {
         Ok(Some(LineOutcome::NodesAdded { scenario, note }))
     }
 
-    fn connect(&mut self, connection: PromptConnection) -> LineOutcome {
-        let node = connection.node;
+    fn greet(&self) -> LineOutcome {
+        let node = self.connection.node;
         let world = self.world();
         let note = if prompt_node(world, node, self.is_blind) == node {
-            connection.greeting(&world.plan, self.lang)
+            self.connection.greeting(&world.plan, self.lang)
         } else {
             checks::not_running(&world.plan.nodes[node].name).get(self.lang).into()
         };
-        *self.connection = connection;
         LineOutcome::Connect { node, note }
     }
 
-    fn answer(&self, request: Request) -> Result<LineOutcome, Error> {
+    fn answer(&self, request: Request, line: &ShellLine) -> Result<LineOutcome, Error> {
         let world = self.world();
         let lang = self.lang;
         Ok(match request {
-            Request::Do(actions) => LineOutcome::Act(checks::check_faults(world, actions, lang)?),
+            Request::Do(actions) => self.act(actions, line)?,
             Request::GoTo(time) => self.go_to(&time)?,
-            Request::Slot(_) if self.is_blind => {
-                return Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"));
-            }
+            Request::Slot(_) if self.is_blind => return Err(Error::new(ASK_THE_NODES)),
             Request::Slot(slot) => LineOutcome::Print(slot_lookup::look_up(world, &slot, lang)?),
             Request::Save(file) => LineOutcome::Save(file),
             Request::Name(name) => LineOutcome::Name(name),
             Request::Steps => LineOutcome::Print(self.steps()),
             Request::Help => LineOutcome::Print(console::help(world.is_cluster(), lang)),
         })
+    }
+
+    fn act(&self, mut actions: Vec<Action>, line: &ShellLine) -> Result<LineOutcome, Error> {
+        let mut typed = None;
+        if let [action @ (Action::Command { .. } | Action::RedisCli { .. })] = &actions[..] {
+            let crashed = self.node_crashed_by(action)?;
+            typed = Some(TypedCommand::new(line, action, crashed.is_some()));
+            if let Some(node) = crashed {
+                actions = vec![Action::Kill { node }];
+            }
+        }
+        Ok(LineOutcome::Act(checks::check_faults(self.world(), actions, self.lang)?, typed))
+    }
+
+    /// Returns the server that would obey DEBUG SEGFAULT. To all others, its crash is a `kill -9`.
+    fn node_crashed_by(&self, action: &Action) -> Result<Option<String>, Error> {
+        let world = self.world();
+        let request = action.request().unwrap_or_default();
+        let is_segfault =
+            request.len() == 2 && request.join(" ").eq_ignore_ascii_case("debug segfault");
+        let Some(node) = addressee(action, &world.plan) else { return Ok(None) };
+        let spec = &world.plan.nodes[node];
+        let is_allowed = spec.conf.value("enable-debug-command").is_some_and(|it| it != "no");
+        if !is_segfault || !is_allowed || spec.sentinel.is_some() {
+            return Ok(None);
+        }
+        match world.process(HostId::new(node)) {
+            Process::Up | Process::Busy => Ok(Some(spec.name.clone())),
+            Process::Paused => Err(Error::new(checks::paused(&spec.name))),
+            _ => Ok(None),
+        }
     }
 
     fn go_to(&self, text: &str) -> Result<LineOutcome, Error> {
@@ -201,6 +316,13 @@ impl Prompt<'_> {
         }
         text.trim().lines().map(String::from).collect()
     }
+}
+
+/// Returns a line without a pasted prompt, and with stand-ins for its passwords. An unfinished
+/// line stays as it is, and must not be stored.
+pub(crate) fn cleaned(line: &str, secrets: &Secrets) -> String {
+    let line = line.trim();
+    if line.ends_with('\\') { line.into() } else { secrets.in_line(&without_prefix(line)).into() }
 }
 
 /// Returns the node that gets a command which names none. On a blind stage, leaving a dead node

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::pending::{CommandBlocker, blocker};
+use super::typed_commands::TypedCommands;
 use crate::scenario::console::{shell, steps};
 use engine::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use engine::params::{ignored_in_command, without_effect};
@@ -84,9 +85,14 @@ pub(crate) fn exchanges(timeline: &Timeline, lang: Lang) -> Vec<CommandExchange>
 }
 
 /// Returns the console transcript up to the current time. The flag marks lines that the user typed.
-pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String)> {
+pub fn transcript(
+    timeline: &Timeline,
+    typed: &TypedCommands,
+    lang: Lang,
+) -> Vec<(SimTime, bool, String)> {
     let mut out = Vec::new();
-    for exchange in exchanges(timeline, lang).into_iter().filter(|exchange| exchange.by_user) {
+    for exchange in typed.exchanges(timeline, lang).into_iter().filter(|exchange| exchange.by_user)
+    {
         out.push((exchange.at, true, exchange.command));
         let reply = exchange.reply.iter().map(|line| line.to_string());
         out.extend(reply.chain(exchange.notes).map(|line| (exchange.at, false, line)));
@@ -168,11 +174,9 @@ impl<'a> ExchangeReader<'a> {
             (.., Some(tool)) => self.read_redis_cli(tool),
             _ => CommandOutput::printed(CommandStatus::Done, Vec::new()),
         };
-        if let Action::RedisCli { words, .. } = action
-            && by_user
-            && matches!(status, CommandStatus::Failed | CommandStatus::Refused)
-        {
-            notes.extend(shell::hint_after_failure(words, &self.world.plan, self.lang));
+        if by_user && matches!(status, CommandStatus::Failed | CommandStatus::Refused) {
+            let output = reply.last().map_or("", |line| line);
+            notes.extend(shell::hint_after_failure(action, output, &self.world.plan, self.lang));
         }
         if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
             let note = without_effect(command, &ignored, &mut Vec::new());

@@ -69,5 +69,7 @@ fn origin(branch: &Branch, lang: Lang) -> Value {
 /// Returns the user's actions in a branch as console lines, each with its time.
 pub(super) fn action_lines(branch: &Branch) -> Value {
     let actions = branch.actions().iter();
-    actions.map(|(at, action)| json!([branch.relative(*at), steps::line(action)])).collect()
+    actions
+        .map(|(at, action)| json!([branch.relative(*at), branch.typed.line(*at, action)]))
+        .collect()
 }

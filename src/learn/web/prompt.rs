@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::learn::player::prompt::{LOCKED, LineOutcome, ProgramWord, Prompt, prompt_node};
-use crate::learn::player::transcript::transcript;
+use crate::learn::player::prompt::{
+    LOCKED, LineOutcome, ProgramWord, Prompt, cleaned, prompt_node,
+};
+use crate::learn::player::{transcript::transcript, typed_commands::TypedCommand};
 use crate::scenario::console::checks::{self, CheckedActions};
 use crate::scenario::lesson::glossary::GLOSSARY;
 use engine::base::{Dur, Error, SimTime, tr};
@@ -27,7 +29,7 @@ impl Session {
         line: &str,
         selected: usize,
     ) -> Result<Value, Error> {
-        let line = &*self.scenario.source.secrets.in_line(line);
+        let line = &cleaned(line, &self.scenario.source.secrets);
         self.pairing.comparison = None;
         self.branch_mut().seek(t);
         let is_locked = self.card(t).is_some_and(|card| !card.has_console);
@@ -40,10 +42,11 @@ impl Session {
             lang: self.lang,
         };
         Ok(match prompt.read(line)? {
-            LineOutcome::Act(_) | LineOutcome::GoTo { .. } if is_locked => {
+            LineOutcome::Act(..) | LineOutcome::GoTo { .. } if is_locked => {
                 json!({"note": LOCKED.get(self.lang)})
             }
             LineOutcome::Nothing => json!({}),
+            LineOutcome::Note(note) => json!({"note": note}),
             LineOutcome::Unfinished(beginning) => json!({"unfinished": beginning}),
             LineOutcome::Program(word) => self.program_reply(word),
             LineOutcome::Undo => json!({"undo": true}),
@@ -60,7 +63,7 @@ impl Session {
                 reply["note"] = note.into();
                 reply
             }
-            LineOutcome::Act(checked) => self.run_actions(t, checked)?,
+            LineOutcome::Act(checked, typed) => self.run_actions(t, checked, typed)?,
             LineOutcome::GoTo { time, note } => {
                 json!({"go": self.branch().relative(time), "note": note})
             }
@@ -94,7 +97,9 @@ impl Session {
     /// Returns the console's lines up to time `t`, each with whether the user has typed it.
     pub(super) fn console_lines(&mut self, t: SimTime) -> Value {
         let lang = self.lang;
-        let lines = transcript(self.branch_mut().seek(t), lang).into_iter();
+        self.branch_mut().seek(t);
+        let branch = self.branch();
+        let lines = transcript(branch.current_timeline(), &branch.typed, lang).into_iter();
         lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
     }
 
@@ -120,7 +125,12 @@ impl Session {
     }
 
     /// Applies the actions that have an effect, and runs until they have finished.
-    fn run_actions(&mut self, t: SimTime, checked: CheckedActions) -> Result<Value, Error> {
+    fn run_actions(
+        &mut self,
+        t: SimTime,
+        checked: CheckedActions,
+        typed: Option<TypedCommand>,
+    ) -> Result<Value, Error> {
         if checked.actions.is_empty() {
             return Err(Error::new(checked.needless.join(" ")));
         }
@@ -131,6 +141,7 @@ impl Session {
         // The page has yet to play this time, so only a copy of the advice runs ahead.
         let consultation = self.consultation.clone();
         let branch = self.branch_mut();
+        branch.keep_typed(typed);
         let done = branch.finish_command(limit, consultation);
         let done = branch.relative(done);
         self.end = self.end.max(Dur(done as u64));

@@ -2,7 +2,7 @@
 //! instead of being dropped silently.
 
 use engine::base::{Bilingual, Error, Lang, Localized, error, localized, text};
-use engine::params::nearest;
+use engine::params::{mistyped, nearest};
 use engine::redis::server::command::{self, COMMANDS};
 use engine::redis::server::commands::absent::is_unsupported;
 use engine::trace::HostId;
@@ -23,7 +23,7 @@ pub(crate) fn check_spelling(words: &[String], verbs: &[&str]) -> Result<(), Err
             return Ok(());
         }
         let of_redis = COMMANDS.iter().map(|spec| spec.name).chain(["sentinel"]);
-        return Err(match nearest(&name, verbs.iter().copied().chain(of_redis)) {
+        return Err(match mistyped(&name, verbs.iter().copied().chain(of_redis)) {
             Some(near) if verbs.contains(&near) => misspelt(typed, near),
             Some(near) => misspelt(typed, &near.to_uppercase()),
             None => error!(

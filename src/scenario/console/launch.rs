@@ -3,13 +3,10 @@
 //! A node that the deployment lacks is added to the scenario as a late node, which leaves the run
 //! so far as it is. The line then starts it like any other node.
 
-use super::shell;
 use super::steps::with_tables;
 use crate::scenario::{Directives, Scenario, Source, console};
-use crate::support::files::lookalike;
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{Config, Source as DirectiveSource};
-use engine::resp::split_args;
 use engine::world::plan::{NodeSpec, Plan};
 
 const SERVER_PORT: u16 = 6379;
@@ -177,7 +174,7 @@ impl Launch {
 }
 
 /// Returns the last number that has at least four digits, and can be a port.
-fn port_in_path(path: &str) -> Option<u16> {
+pub(crate) fn port_in_path(path: &str) -> Option<u16> {
     let numbers = path.rsplit(|c: char| !c.is_ascii_digit());
     numbers.filter(|it| it.len() >= 4).find_map(|it| it.parse().ok())
 }
@@ -234,9 +231,7 @@ pub(super) fn new_server_line(plan: &Plan) -> String {
 
 /// Returns the nodes that a line would start, and that the plan lacks.
 pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> {
-    let words =
-        split_args(lookalike::plain(shell::without_prefix(line)).as_bytes()).unwrap_or_default();
-    let words: Vec<String> = words.iter().map(|it| String::from_utf8_lossy(it).into()).collect();
+    let words = console::split_words(line).unwrap_or_default();
     let Some((verb, arguments)) = words.split_first() else { return Ok(Vec::new()) };
     Ok(match verb.as_str() {
         "start" | "start-empty" => nodes_named_in(arguments, plan),
@@ -322,6 +317,6 @@ pub(crate) fn with_nodes(
         }
         error!("The node cannot start: {why}", "节点无法启动：{why}")
     })?;
-    console::parse(line, &scenario.plan, 0)?;
+    console::parse_command(line, &scenario.plan, 0)?;
     Ok(scenario)
 }

@@ -8,23 +8,28 @@
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `slot cart`, `save my.toml`
 //!
-//! [`parse`] reads a line, and [`checks`] finds faults that
+//! [`parse`] reads a line, after [`shell_line`] has done a shell's part. [`checks`] finds faults that
 //! would do nothing. [`steps`] writes actions as lines again, and [`save`] a whole run as a file.
 
 pub(crate) mod checks;
+mod cli_options;
 mod completion;
 pub(crate) mod files;
+mod grep;
 pub(crate) mod launch;
+pub(crate) mod pipeline;
+pub(crate) mod prefix;
 pub mod save;
 pub(crate) mod scenario_text;
 pub(crate) mod shell;
+pub(crate) mod shell_line;
 pub mod steps;
 pub(crate) mod time;
 pub(crate) mod verb_line;
 
 pub use completion::{complete, completions};
 
-use self::verb_line::VerbLine;
+use self::{shell_line::ShellLine, verb_line::VerbLine};
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
 use crate::support::files::lookalike;
@@ -34,7 +39,8 @@ use engine::world::plan::{Action, NodeSpec, Plan};
 
 /// The error for an unknown node names this many of the nodes.
 const MAX_LISTED_NODES: usize = 12;
-const MAX_LINE_BYTES: usize = 65_536;
+/// Enough for a list of all slots.
+const MAX_LINE_BYTES: usize = 131_072;
 
 /// A parsed line of console input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,28 +163,36 @@ pub fn named(line: &str) -> Option<(&str, &str)> {
 /// # Errors
 /// Returns a message that explains what is wrong with the line.
 pub(crate) fn parse(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
-    if line.len() > MAX_LINE_BYTES {
-        return Err(error!(
-            "The line has {} bytes, and the console takes up to {MAX_LINE_BYTES}.",
-            "这一行有 {} 字节，控制台最多接受 {MAX_LINE_BYTES} 字节。",
-            line.len()
-        ));
-    }
+    parse_command(&ShellLine::parse(line)?.command, plan, selected)
+}
+
+/// Like [`parse`], for the command of a [`ShellLine`].
+pub(crate) fn parse_command(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
     let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.word).collect();
     parse_among(line, &verbs, plan, selected)
 }
 
-/// Like [`parse`] for a line of any length. Suggests one of `verbs` for a misspelt command.
+fn check_length(line: &str) -> Result<(), Error> {
+    if line.len() > MAX_LINE_BYTES {
+        return Err(error!(
+            "The line is too long. The console takes up to {MAX_LINE_BYTES} bytes.",
+            "这一行太长了，控制台最多接受 {MAX_LINE_BYTES} 字节。"
+        ));
+    }
+    Ok(())
+}
+
+/// Like [`parse_command`]. Suggests one of `verbs` for a misspelt command.
 pub(crate) fn parse_among(
     line: &str,
     verbs: &[&str],
     plan: &Plan,
     selected: usize,
 ) -> Result<Request, Error> {
-    let line = normalize(line)?;
+    let line = without_lookalikes(line);
     let addressed = named(&line);
     let (node, rest) = match addressed {
-        Some((name, rest)) => (find_node(plan, lookalike::plain(name).trim())?, rest.trim()),
+        Some((name, rest)) => (node_of_prompt(plan, name, selected)?, rest.trim()),
         None => (selected, line.as_str()),
     };
     let names_node = addressed.is_some();
@@ -189,6 +203,7 @@ pub(crate) fn parse_among(
             "请输入给节点的命令或故障；`help` 列出全部"
         ));
     };
+    shell::check_placeholder(&words, plan)?;
     shell::check_directive(&words)?;
     if !names_node && is_verb(verb) {
         return VerbLine { verb, arguments: &words[1..], text: rest, plan }.parse();
@@ -210,32 +225,35 @@ fn is_verb(word: &str) -> bool {
     VERBS.iter().any(|verb| verb.word == word)
 }
 
-/// Removes what a pasted line brings along: a prompt, lookalike characters and a comment.
-fn normalize(line: &str) -> Result<String, Error> {
-    let line = shell::without_prefix(line);
+/// Replaces the characters of a pasted line that only look like ASCII.
+fn without_lookalikes(line: &str) -> String {
     let plain = lookalike::plain(line);
     // A command for a node may contain keys, which keep their bytes.
     let has_keys = line.starts_with("redis-cli ") && !plain.contains("--cluster");
     let starts_with_verb = plain.split_whitespace().next().is_some_and(is_verb);
-    let mut line = if starts_with_verb && !has_keys { plain.trim() } else { line };
-    if line.starts_with("redis-cli ") {
-        line = typed::without_comment(line);
+    if starts_with_verb && !has_keys { plain.trim().into() } else { line.trim().into() }
+}
+
+/// Finds the node of a prompt such as `n1>`, `127.0.0.1:7000(TX)>` or the documentation's `redis>`.
+fn node_of_prompt(plan: &Plan, prompt: &str, selected: usize) -> Result<usize, Error> {
+    let prompt = lookalike::plain(prompt);
+    let name = prompt.trim().trim_end_matches("(TX)");
+    match find_node(plan, name) {
+        Err(_) if matches!(name, "" | "redis" | "valkey" | "redis:6379") => Ok(selected),
+        found => found,
     }
-    if let Some(pipe) = typed::pipe(line)
-        && (line.starts_with("redis-cli ") || shell::is_filter(pipe))
-    {
-        return Err(error!(
-            "The console is not a shell. Leave out `{pipe}`.",
-            "控制台不是 shell，请去掉 `{pipe}`。"
-        ));
-    }
-    Ok(line.into())
 }
 
 /// Finds a node by its name, its port or its address.
 fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
-    let is_meant = |node: &NodeSpec| node.is_called_by(word) || node.addr().to_string() == word;
-    plan.nodes.iter().position(is_meant).ok_or_else(|| {
+    let local = word.trim_start_matches("localhost:");
+    let is_meant = |node: &NodeSpec| node.is_called_by(local) || node.addr().to_string() == word;
+    let found = plan.nodes.iter().position(is_meant);
+    let port = local.trim_start_matches("127.0.0.1:");
+    found.or_else(|| shell::tutorial_sentinel(plan, port)).ok_or_else(|| {
+        if word.contains(':') {
+            return Error::new(shell::nobody_listens(plan, word));
+        }
         let names = Vec::from_iter(node_names(plan).take(MAX_LISTED_NODES)).join(", ");
         error!("No node is named `{word}`. Nodes: {names}", "没有节点 `{word}`。现有节点：{names}")
     })

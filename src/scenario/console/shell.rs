@@ -1,53 +1,72 @@
 //! Answers for what a tutorial types into a shell, where the console needs another line.
 
-use super::launch::new_server_line;
-use engine::base::{Error, Lang, error, tr};
+use super::{MAX_LISTED_NODES, launch::new_server_line};
+use engine::base::{Bilingual, Error, Lang, error, text, tr};
 use engine::params::any_directive;
 use engine::redis::server::command;
 use engine::redis::tools::cli::{CommandLine, Operation};
-use engine::world::plan::{Formation, Plan};
+use engine::world::plan::{Action, Formation, Plan};
 
 /// Programs that tutorials use to prepare a deployment, or to look at its machine.
-const PROGRAMS: [&str; 20] = [
-    "apt",
-    "apt-get",
-    "brew",
-    "cat",
-    "cd",
-    "docker",
-    "gem",
-    "make",
-    "mkdir",
-    "nano",
-    "netstat",
-    "pip",
-    "ps",
-    "python",
-    "python3",
-    "ruby",
-    "systemctl",
-    "vi",
-    "vim",
-    "yum",
-];
+const PROGRAMS: &str = "apk apt apt-get awk bash brew bundle cat cd chmod chown create-cluster curl \
+    date df dnf do docker docker-compose done egrep emacs env export fi find firewall-cmd for free \
+    gcc gem git grep head helm htop if ifconfig ip iptables java journalctl jq killall \
+    kubectl less ll ln lsof make man mkdir more mv nano nc netstat node npm pgrep php pip pip3 \
+    pkill podman printf ps pwd python python3 redis-benchmark redis-check-aof redis-check-rdb \
+    rmdir ruby scp sed seq service sh source ss ssh su sysctl systemctl tail tar tee telnet top \
+    tree ufw ulimit unzip vi vim wc wget whereis which while xargs yum";
 
-const FILTERS: [&str; 9] = ["awk", "cut", "grep", "head", "less", "more", "sort", "tail", "wc"];
+/// The Sentinel tutorial of the documentation numbers its sentinels' ports from here.
+const TUTORIAL_SENTINEL_PORT: usize = 5000;
+const NODE_ID_DIGITS: usize = 40;
+/// How Redis and redis-cli say that no node has an id.
+const UNKNOWN_ID: [&str; 4] = ["Unknown node", "No such", "is not known", "don't know about node"];
 
-/// Returns whether a text such as `| grep master` is meant for a shell. In a Redis command, `|` may
-/// also be a value.
-pub(super) fn is_filter(pipe: &str) -> bool {
-    let mut words = pipe.trim_start_matches('|').split_whitespace();
-    words.next().is_some_and(|program| FILTERS.contains(&program))
+/// Returns whether the first word of a line is meant for a shell, and is no command of the console.
+pub(super) fn is_program(word: &str) -> bool {
+    let is_script = [".sh", ".py", ".rb"].iter().any(|ending| word.ends_with(ending));
+    let is_path_or_variable = word.contains(['/', '=']) && !word.contains('>');
+    is_script || is_path_or_variable || PROGRAMS.split(' ').any(|program| program == word)
 }
 
-/// Removes a shell's prompt, `sudo`, and the folder of a Redis program from a line.
-pub(super) fn without_prefix(line: &str) -> &str {
-    let line = line.trim().trim_start_matches("$ ").trim_start_matches("sudo ").trim_start();
-    let program = line.split(' ').next().unwrap_or("");
-    match program.rfind("/redis-") {
-        Some(slash) => &line[slash + 1..],
-        None => line,
+/// Returns the sentinel that the documentation's tutorial has on a port which no node has here.
+pub(super) fn tutorial_sentinel(plan: &Plan, port: &str) -> Option<usize> {
+    if plan.nodes.iter().any(|node| node.is_called_by(port)) {
+        return None;
     }
+    let number = port.parse::<usize>().ok()?.checked_sub(TUTORIAL_SENTINEL_PORT)?;
+    (0..plan.nodes.len()).filter(|&node| plan.nodes[node].sentinel.is_some()).nth(number)
+}
+
+/// Says that no node has an address, and lists their ports.
+pub(crate) fn nobody_listens(plan: &Plan, address: &str) -> Bilingual {
+    let nodes = plan.nodes.iter().filter(|node| !node.name.is_empty()).take(MAX_LISTED_NODES);
+    let mut places = Vec::new();
+    for node in nodes {
+        let is_first_on_host = places.is_empty() || node.ip != plan.nodes[0].ip;
+        let host = if is_first_on_host { node.ip.to_string() } else { String::new() };
+        places.push(format!("{} {host}:{}", node.name, node.conf.port));
+    }
+    let places = places.join(", ");
+    text!("No node is at {address}. Nodes: {places}", "{address} 上没有节点。现有节点：{places}")
+}
+
+/// Refuses a line in which the documentation has left a blank, such as `<node-id>`.
+pub(super) fn check_placeholder(words: &[String], plan: &Plan) -> Result<(), Error> {
+    let is_about_nodes = words.iter().any(|word| word == "--cluster")
+        || ["cluster", "sentinel"].iter().any(|it| words[0].eq_ignore_ascii_case(it));
+    if !is_about_nodes {
+        return Ok(());
+    }
+    let mut bare = words.iter().map(|word| word.trim_matches('`'));
+    let Some(blank) = bare.find(|it| it.starts_with('<') && it.ends_with('>')) else {
+        return Ok(());
+    };
+    let node = &plan.nodes[0].name;
+    Err(error!(
+        "Replace `{blank}` with a value. A node's name, such as {node}, works as its address or id.",
+        "请把 `{blank}` 换成实际的值。节点名（例如 {node}）可以代替地址或 ID。"
+    ))
 }
 
 /// Refuses a program that the console does not have, and says what takes its place.
@@ -60,12 +79,19 @@ pub(super) fn check_program(words: &[String], plan: &Plan) -> Result<(), Error> 
             "从 Redis 5 起，redis-cli 取代了 redis-trib.rb。请输入 `{line}`。"
         ));
     }
-    if PROGRAMS.contains(&program.as_str()) {
+    if program == "yes" {
+        return Err(error!(
+            "Nothing waits for an answer: the console says yes to redis-cli by itself.",
+            "没有等待回答的问题：控制台会自动对 redis-cli 回答 yes。"
+        ));
+    }
+    let is_shells_watch = program == "watch" && words.get(1).is_some_and(|it| it.starts_with('-'));
+    if is_program(program) || is_shells_watch {
         let line = new_server_line(plan);
         return Err(error!(
-            "There is no shell for `{program}`, and nothing to set up. `{line}` starts a node, and \
-             `help` lists the commands.",
-            "这里没有 shell，不能运行 `{program}`，也不需要任何准备。`{line}` 可以启动节点，\
+            "`{program}` is a shell command. There is no shell here, and nothing to set up: \
+             `{line}` starts a node, and `help` lists the commands.",
+            "`{program}` 是 shell 命令。这里没有 shell，也不需要任何准备：`{line}` 可以启动节点，\
              `help` 列出全部命令。"
         ));
     }
@@ -128,33 +154,47 @@ fn as_redis_cli(arguments: &[String]) -> String {
     if arguments.is_empty() { line + " check n1" } else { line }
 }
 
-/// Refuses a reshard that would ask questions, and shows a line that answers them.
-pub(super) fn check_reshard(words: &[String], plan: &Plan) -> Result<(), Error> {
-    if !words.windows(2).any(|pair| pair == ["--cluster", "reshard"]) {
-        return Ok(());
-    }
-    let newest = plan.nodes.iter().rfind(|node| !node.start.is_by_itself());
-    let target = newest.or(plan.nodes.first()).map_or("", |node| &node.name);
-    let mut missing = Vec::new();
-    for (option, example) in
-        [("--cluster-slots", "1000"), ("--cluster-to", target), ("--cluster-from", "all")]
-    {
-        if !words.iter().any(|word| word == option) {
-            missing.push(format!("{option} {example}"));
-        }
-    }
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let missing = missing.join(" ");
-    Err(error!(
-        "redis-cli would ask questions here. Answer them with options, such as `{missing}`.",
-        "redis-cli 在这里会提问。请用选项来回答，例如 `{missing}`。"
-    ))
+pub(crate) fn is_node_id(word: &str) -> bool {
+    word.len() == NODE_ID_DIGITS && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// Says how to get a new node, after a run of redis-cli has failed for the lack of one.
-pub(crate) fn hint_after_failure(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
+/// Says what a tutorial assumes and this deployment lacks, after a command has got this output.
+pub(crate) fn hint_after_failure(
+    action: &Action,
+    output: &str,
+    plan: &Plan,
+    lang: Lang,
+) -> Option<String> {
+    let (Action::Command { words, .. } | Action::RedisCli { words, .. }) = action else {
+        return None;
+    };
+    let node = &plan.nodes[0].name;
+    if output.contains("No such master with that name") {
+        let master = &plan.nodes.iter().find_map(|it| it.sentinel.as_ref()?.masters.first())?.name;
+        Some(tr!(lang, "(the master is named {master} here)", "（这里的主节点名叫 {master}）"))
+    } else if output.contains("DEBUG command not allowed") {
+        Some(tr!(
+            lang,
+            "(the sandboxes allow DEBUG; here, type `kill {node}` or `busy {node} 30s`)",
+            "（沙盒允许 DEBUG；在这里请输入 `kill {node}` 或 `busy {node} 30s`）"
+        ))
+    } else if words.iter().any(|it| is_node_id(it))
+        && UNKNOWN_ID.iter().any(|it| output.contains(it))
+    {
+        Some(tr!(
+            lang,
+            "(each cluster has its own ids; a node's name, such as {node}, works as its id)",
+            "（每个集群的节点 ID 都不同；节点名（例如 {node}）可以代替 ID）"
+        ))
+    } else if matches!(action, Action::RedisCli { .. }) {
+        hint_on_nodes(words, plan, lang)
+    } else {
+        None
+    }
+}
+
+/// Says which nodes there are, or how to get a new one.
+fn hint_on_nodes(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
     let is_deployed = |at| plan.nodes.iter().any(|it| it.listens_at(at) && it.start.is_by_itself());
     let is_formed = plan.formation != Formation::None;
     let line = new_server_line(plan);
@@ -173,6 +213,9 @@ pub(crate) fn hint_after_failure(words: &[String], plan: &Plan, lang: Lang) -> O
                 "(start the node first: redis-server --port {port} --cluster-enabled yes)",
                 "（请先启动节点：redis-server --port {port} --cluster-enabled yes）"
             ))
+        }
+        Operation::Command(call) if !plan.nodes.iter().any(|it| it.conf.port == call.addr.port) => {
+            Some(format!("({})", nobody_listens(plan, &call.addr.to_string()).get(lang)))
         }
         _ => None,
     }

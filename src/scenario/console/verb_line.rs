@@ -181,12 +181,18 @@ pub(crate) fn parse_duration(text: &str) -> Result<Dur, Error> {
 
 fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, Error> {
     let mut words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
+    for at in 1..typed::count_options(&words) {
+        if words[at - 1] == "-p"
+            && let Some(sentinel) = shell::tutorial_sentinel(plan, &words[at])
+        {
+            words[at].clone_from(&plan.nodes[sentinel].name);
+        }
+    }
     // In a Redis command, braces may be a key's hash tag.
     if has_subcommand(&words) {
         words = words.iter().map(|w| with_addresses(w, plan)).collect();
     }
     let words = typed::redis_cli_with_nodes(&words, &plan.nodes);
-    shell::check_reshard(&words, plan)?;
     CommandLine::parse(&words)?;
     let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
     Ok(Action::RedisCli { words, answers })

@@ -216,7 +216,8 @@ fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
 /// Joins words into a command line that round-trips through [`engine::resp::split_args`].
 pub fn command_line(words: &[String]) -> String {
     let plain = |w: &str| {
-        !matches!(w, "" | "#" | "|")
+        !w.is_empty()
+            && !crate::scenario::console::shell_line::is_shell_syntax(w)
             && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))
     };
     let quote = |w: &String| if plain(w) { w.clone() } else { engine::resp::quote(w.as_bytes()) };

@@ -123,7 +123,10 @@ fn redis_cli_prints_what_the_real_one_prints() {
     );
     assert_eq!(
         run(&mut model, "redis-cli -p 1234 PING"),
-        ["Could not connect to Redis at 127.0.0.1:1234: Connection refused"]
+        [
+            "Could not connect to Redis at 127.0.0.1:1234: Connection refused",
+            "(No node is at 127.0.0.1:1234. Nodes: n1 127.0.0.1:6379, n2 :6380)"
+        ]
     );
     let info = run(&mut model, "redis-cli INFO replication");
     assert_eq!(info[..2], ["# Replication", "role:master"]);
@@ -135,7 +138,7 @@ fn redis_cli_prints_what_the_real_one_prints() {
     wait(&mut model, 1);
     assert!(model.transcript().iter().any(|(.., line)| line == "3) \"hello\""));
     assert!(run(&mut model, "redis-cli SHUTDOWN NOSAVE").is_empty());
-    assert!(error(&mut model, "redis-cli INFO | grep role").contains("Leave out `| grep role`"));
+    assert_eq!(run(&mut model, "redis-cli INFO | grep role"), ["role:master"]);
     assert!(error(&mut model, "redis-cli --latency").contains("no option `--latency`"));
 }
 

@@ -76,10 +76,19 @@ fn the_same_lines_get_the_same_replies_and_notes() {
         "go soon",
         "clustr info",
         "mkdir 7000",
+        "$ valkey-cli -a secret --raw -p 7001 cluster nodes | grep myself # who am I?",
+        "watch -n 1 redis-cli -p 7000 role",
+        "n1> cluster addslots {0..99}",
+        "help | grep disk",
+        "tail -n 3 n2.log",
+        "cd 7007",
+        "redis-server ./redis.conf",
+        "redis-cli -p 7002 debug segfault",
+        "exit",
     ] {
         both.enter(typed);
     }
-    assert_eq!(both.terminal.nodes(), 7);
+    assert_eq!(both.terminal.nodes(), 8);
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod stage;
 mod styles;
 #[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod terminal;
+mod tutorials;
 mod vocabulary;
 
 use std::path::Path;

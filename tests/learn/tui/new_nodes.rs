@@ -97,10 +97,6 @@ fn other_lines_of_a_tutorial_say_what_to_type() {
         ("start n7 nobody", "No node is named `nobody`"),
         ("gem install redis", START),
         ("./redis-trib.rb create --replicas 1 a:1", "--cluster create --cluster-replicas 1 a:1`"),
-        (
-            "redis-cli --cluster reshard n1 --cluster-to n2",
-            "--cluster-slots 1000 --cluster-from all",
-        ),
     ] {
         model.note = None;
         line(&mut model, typed);

@@ -106,7 +106,7 @@ fn a_paste_is_text() {
     user.paste(&format!("\r\n# a comment\r\nq\r\nK\r\n\tSET bar \\\r\n{value}\r\n\r\nSTRLEN"));
     user.wait(0.3).sees("n1> STRLEN▏").sees("Unknown command `K`").sees_no("✗ n1");
     user.paste(" bar\n").wait(0.3).sees("(integer) 800");
-    user.paste(&format!("SET bar {}\n", "x".repeat(70_000))).sees("takes up to 65536");
+    user.paste(&format!("SET bar {}\n", "x".repeat(140_000))).sees("takes up to 131072");
     user.paste(&"PING\n".repeat(3000)).sees("Nothing was pasted");
 }
 
@@ -147,7 +147,10 @@ fn a_line_of_a_conf_file_gets_its_command() {
 #[test]
 fn a_pipe_into_a_filter_is_not_sent_to_the_node() {
     let mut user = visitor();
-    user.enter("cluster nodes | grep master").sees("Leave out `| grep master`").sees_no("refused");
+    user.enter("cluster info | grep size")
+        .wait(0.3)
+        .sees("cluster_size:3")
+        .sees_no("cluster_state:");
     user.enter("rpush bar a | b").wait(0.3).sees("(integer) 3");
 }
 

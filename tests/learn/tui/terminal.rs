@@ -184,7 +184,10 @@ fn transcript_of(saved: &Path) -> String {
         run.act(step.action);
     }
     run.seek(run.now() + Dur::secs(1));
-    transcript(&run, Lang::En).into_iter().map(|(.., line)| line + "\n").collect()
+    transcript(&run, &Default::default(), Lang::En)
+        .into_iter()
+        .map(|(.., line)| line + "\n")
+        .collect()
 }
 
 /// The lines are typed at once, as if pasted. The saved run tells what they have done.

@@ -73,6 +73,7 @@ use self::{
 };
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
 use crate::analysis::explain::prospect::Prospect;
+use crate::learn::player::typed_commands::TypedCommands;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Bytes, Dur, Id, Lang, SimTime, tr};
 use engine::service::{Account, Service};
@@ -133,6 +134,7 @@ impl Cue {
 #[derive(Clone, Copy)]
 pub(crate) struct RunMoment<'a> {
     pub timeline: &'a Timeline,
+    pub typed: &'a TypedCommands,
     pub lanes: &'a Lanes,
     pub accounts: &'a Accounts,
     pub lang: Lang,
@@ -142,6 +144,7 @@ pub(crate) struct RunMoment<'a> {
 pub(crate) struct Scene<'a> {
     timeline: &'a Timeline,
     world: &'a World,
+    typed: &'a TypedCommands,
     lanes: &'a Lanes,
     accounts: &'a Accounts,
     lang: Lang,
@@ -181,6 +184,7 @@ impl<'a> Scene<'a> {
         let scene = Scene {
             timeline: moment.timeline,
             world,
+            typed: moment.typed,
             lanes: moment.lanes,
             accounts: moment.accounts,
             lang: moment.lang,

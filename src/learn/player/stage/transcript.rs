@@ -7,7 +7,7 @@ use crate::learn::player::ink::Ink;
 use crate::learn::player::landmarks::is_turning_point;
 use crate::learn::player::pending::changes_cluster;
 use crate::learn::player::text::padded;
-use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::learn::player::transcript::{CommandExchange, CommandStatus};
 use crate::scenario::console::steps;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::support::report::wrap::width;
@@ -54,7 +54,7 @@ impl Scene<'_> {
 
     /// Returns the latest command while it is news, and those that came just before it.
     fn telling_exchanges(&self, cue: &Cue, has_figure: bool) -> Vec<CommandExchange> {
-        let mut all = exchanges(self.timeline, self.lang);
+        let mut all = self.typed.exchanges(self.timeline, self.lang);
         if cue.is_blind || cue.only_typed {
             all.retain(|exchange| exchange.by_user);
         }

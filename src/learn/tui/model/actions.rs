@@ -1,7 +1,8 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
 use super::{Model, Overlay, time::SeekGoal};
-use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt};
+use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt, cleaned};
+use crate::learn::player::typed_commands::TypedCommand;
 use crate::learn::tui::session::ScreenRequest;
 use crate::scenario::console::checks::{self, CheckedActions};
 use crate::scenario::console::{shell, steps};
@@ -21,9 +22,11 @@ impl Model {
         if shell::is_blank(line) {
             return Ok(());
         }
-        let line = &*self.secrets.in_line(line);
+        let line = &cleaned(line, &self.secrets);
         self.follow_redirection();
-        self.history.add(line);
+        if !line.ends_with('\\') {
+            self.history.add(line);
+        }
         self.close_replies();
         self.carry_out(line)
     }
@@ -39,6 +42,7 @@ impl Model {
         };
         match prompt.read(line)? {
             LineOutcome::Nothing => {}
+            LineOutcome::Note(note) => self.note = Some(note),
             LineOutcome::Unfinished(beginning) => self.prompt.line = beginning,
             LineOutcome::Program(word) => self.run_program_word(word),
             LineOutcome::Undo => {
@@ -60,10 +64,11 @@ impl Model {
                 self.note = Some(note);
                 self.carry_out(line)?;
             }
-            LineOutcome::Act(checked) => {
+            LineOutcome::Act(checked, typed) => {
                 // The output of `--cluster` ends with its result.
-                self.replies.starts_at_top = !line.contains("--cluster");
-                self.apply_checked(checked);
+                let is_tool = |it: &Action| steps::line(it).contains("--cluster");
+                self.replies.starts_at_top = !checked.actions.iter().any(is_tool);
+                self.apply_checked(checked, typed);
             }
             LineOutcome::GoTo { time, note } => {
                 self.note = note;
@@ -75,7 +80,7 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn run_program_word(&mut self, word: ProgramWord) {
+    fn run_program_word(&mut self, word: ProgramWord) {
         self.dismiss_prompt();
         match word {
             ProgramWord::Lessons => self.navigation.request = Some(ScreenRequest::List),
@@ -107,10 +112,11 @@ impl Model {
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
-    fn apply_checked(&mut self, checked: CheckedActions) {
+    fn apply_checked(&mut self, checked: CheckedActions, typed: Option<TypedCommand>) {
         self.follow_command(&checked.actions);
         if !checked.actions.is_empty() {
             self.apply_actions(checked.actions);
+            self.branch_mut().keep_typed(typed);
             self.replies.is_fresh = true;
             self.replies.is_awaited = true;
             self.wait_for_reply();

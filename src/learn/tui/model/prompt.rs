@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use super::Model;
 use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
 use crate::learn::player::prompt::{LOCKED, ProgramWord, prompt_node};
+use crate::scenario::console::prefix::without_prefix;
 
 #[derive(Default)]
 pub(super) struct Prompt {
@@ -71,8 +72,8 @@ impl Model {
         self.note = None;
         if line.starts_with('/') && self.has_rows() {
             self.dismiss_prompt();
-        } else if let Some(word) = ProgramWord::parse(line) {
-            self.run_program_word(word);
+        } else if ProgramWord::parse(line).is_some() {
+            self.run_line(line);
         } else if self.prompt.is_locked {
             self.dismiss_prompt();
             self.notify(LOCKED);
@@ -90,7 +91,8 @@ impl Model {
             return false;
         }
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
-        let is_early = line.contains("redis-") && is_changing_cluster(self.timeline());
+        let is_early =
+            without_prefix(line).contains("redis-") && is_changing_cluster(self.timeline());
         let is_running = self.playing && self.playback.awaited.is_none();
         !self.prompt.waiting.is_empty()
             || is_running && (is_early || is_reply_imminent(self.timeline()))
@@ -115,6 +117,8 @@ impl Model {
             && let Some(line) = self.prompt.waiting.pop_front()
         {
             self.run_line(&line);
+            // A pasted `exit` is meant for redis-cli.
+            self.quit = false;
         }
     }
 

@@ -4,7 +4,7 @@
 use super::{Model, time::Towards};
 use crate::learn::player::pending::{changes_cluster, is_pending};
 use crate::learn::player::stage::{ReplyLine, ShownExchange};
-use crate::learn::player::transcript::{CommandStatus, exchanges, transcript};
+use crate::learn::player::transcript::{CommandStatus, transcript};
 use crate::learn::tui::{stage, theme::Ink};
 use engine::base::{Dur, SimTime};
 
@@ -81,7 +81,7 @@ impl Model {
     /// Returns the commands and replies up to the current time. The flag is true for lines that the
     /// user typed.
     pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
-        let mut all = transcript(self.timeline(), self.lang);
+        let mut all = transcript(self.timeline(), &self.branch().typed, self.lang);
         if let Some(Printed { at, command, lines }) = &self.replies.printed {
             all.push((*at, true, command.clone()));
             all.extend(lines.iter().map(|line| (*at, false, line.clone())));
@@ -106,8 +106,8 @@ impl Model {
         if !self.replies.is_awaited {
             return;
         }
-        let latest = exchanges(self.timeline(), self.lang).into_iter().rfind(|it| it.by_user);
-        let Some(latest) = latest else { return };
+        let all = self.branch().typed.exchanges(self.timeline(), self.lang);
+        let Some(latest) = all.into_iter().rfind(|it| it.by_user) else { return };
         let is_lesson = self.lesson.is_some();
         let is_quick = self.now().since(latest.at) <= QUICK_REPLY;
         if latest.status == CommandStatus::Pending && (is_quick || is_lesson) {

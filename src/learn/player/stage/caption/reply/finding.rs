@@ -12,7 +12,7 @@ use engine::trace::HostId;
 use engine::world::World;
 
 /// The prefixes with which redis-cli marks a complaint.
-const COMPLAINT_MARKS: [&str; 3] = ["[ERR] ", "[WARNING] ", "*** "];
+const COMPLAINT_MARKS: [&str; 4] = ["[ERR] ", "[WARNING] ", "*** WARNING", "*** Cluster seems"];
 
 impl Scene<'_> {
     /// Says what has come of a command in this run. Its general meaning is not included.

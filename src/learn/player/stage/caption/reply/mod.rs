@@ -4,13 +4,12 @@
 mod finding;
 
 use super::phrasebook::{self, Meaning};
+use crate::learn::player::connection;
 use crate::learn::player::stage::followed::words_of;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus};
 use crate::slot::hash_tag;
-use engine::base::{Bytes, Id};
+use engine::base::Bytes;
 use engine::redis::server::command::{self, CommandFlags};
-use engine::redis::tools::cli::{CommandLine, Operation};
-use engine::trace::HostId;
 use engine::world::probe::command_writes::keys_of;
 use engine::world::{World, plan::Action};
 
@@ -33,13 +32,7 @@ impl Reply<'_> {
 
     /// Returns the node that the command was sent to first.
     fn addressee(&self, w: &World) -> Option<usize> {
-        let Action::RedisCli { words, .. } = self.action else {
-            return self.exchange.host.map(HostId::index);
-        };
-        let Operation::Command(call) = CommandLine::parse(words).ok()?.operation else {
-            return None;
-        };
-        w.plan.nodes.iter().position(|node| node.listens_at(call.addr))
+        connection::addressee(self.action, &w.plan)
     }
 
     fn has_flag(&self, flag: CommandFlags) -> bool {
