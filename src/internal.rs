@@ -116,7 +116,7 @@ pub mod tui {
     pub use crate::learn::tui::keys::{Group, KEYMAP};
     pub use crate::learn::tui::lesson::{
         LessonPlayer, Stage,
-        progress::{Mark, Progress, keep},
+        progress::{Keeper, Mark, Progress, keep},
         wrap::width,
     };
     pub use crate::learn::tui::session::{AnyScreen, Session};

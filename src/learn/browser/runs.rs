@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use serde_json::{Value, json};
 
 use super::http::{Response, malformed};
-use crate::learn::tui::lesson::progress::{self, Mark, Progress};
+use crate::learn::tui::lesson::progress::{Keeper, Progress};
 use crate::learn::web::Tab;
 use crate::support::files::size;
 use engine::base::halt::{self, MAX_DATA_BYTES};
@@ -18,14 +18,14 @@ use engine::base::tr;
 pub const MAX_RUNS: usize = 32;
 
 pub(super) struct Runs {
-    progress: Option<PathBuf>,
+    keeper: Keeper,
     /// The page chooses the ids.
     by_id: Mutex<BTreeMap<String, Arc<Mutex<Tab>>>>,
 }
 
 impl Runs {
     pub fn new(progress: Option<PathBuf>) -> Runs {
-        Runs { progress, by_id: Mutex::default() }
+        Runs { keeper: Keeper(progress), by_id: Mutex::default() }
     }
 
     pub fn add(&self, id: &str, tab: Tab) -> Result<(), Response> {
@@ -49,7 +49,7 @@ impl Runs {
     pub fn ask(&self, id: &str, request: &[u8]) -> Result<Response, Response> {
         let tab = self.find(id)?;
         let request: Value = serde_json::from_slice(request).map_err(|_| malformed())?;
-        let reply = || halt::catch(|| self.reply(&mut lock(&tab), &request));
+        let reply = || halt::catch(|| self.reply(&mut lock(&tab), request));
         let why = match catch_unwind(AssertUnwindSafe(reply)) {
             Ok(Ok(reply)) => return Ok(Response::ok("application/json", reply.to_string())),
             Ok(Err(_)) => tr!(
@@ -82,14 +82,21 @@ impl Runs {
         }
     }
 
-    fn reply(&self, tab: &mut Tab, request: &Value) -> Value {
-        if request["do"] == "finished" {
-            return json!(self.finished_lessons());
+    /// The attempts are in the terminal's files, where a static page has them in the browser.
+    fn reply(&self, tab: &mut Tab, mut request: Value) -> Value {
+        match request["do"].as_str() {
+            Some("finished") => return json!(self.finished_lessons()),
+            Some("teach") => request["attempts"] = self.keeper.attempts().text().into(),
+            Some("keep") => return self.keep_attempt(tab, &request),
+            _ => {}
         }
+        tab.ask(&request)
+    }
+
+    fn keep_attempt(&self, tab: &mut Tab, request: &Value) -> Value {
         let mut reply = tab.ask(request);
-        if request["do"] == "press"
-            && let Some((lesson, path)) = tab.lesson()
-            && let Err(why) = progress::keep_at(self.progress.as_deref(), lesson, Mark::of(path))
+        if let Some(path) = tab.lesson()
+            && let Err(why) = self.keeper.keep(path)
         {
             reply["unsaved"] = why.to_string().into();
         }
@@ -97,7 +104,7 @@ impl Runs {
     }
 
     fn finished_lessons(&self) -> Vec<String> {
-        let Progress(marks) = self.progress.as_deref().map(Progress::load).unwrap_or_default();
+        let Progress(marks) = self.keeper.progress();
         let passed = marks.iter().filter(|(_, mark)| mark.passed);
         passed.map(|(lesson, _)| format!("lessons/{lesson}")).collect()
     }

@@ -4,8 +4,8 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
 use super::home::Offers;
-use super::lesson::progress::{self, Progress};
-use super::lesson::{Keeper, LessonPlayer};
+use super::lesson::LessonPlayer;
+use super::lesson::progress::{Keeper, Progress};
 use super::picker::{Entry, List};
 use super::session::{AnyScreen, Catalog};
 use super::{SMALLEST, model::Model, theme::Theme};
@@ -22,8 +22,7 @@ pub struct Library {
     scenarios: OnceCell<Vec<(String, Scenario)>>,
     lang: Lang,
     theme: Theme,
-    /// Path to the learner's progress file.
-    progress: Option<PathBuf>,
+    keeper: Keeper,
     /// See [`Model::is_still`].
     pub(crate) is_still: bool,
     /// Makes the seed of an exam. Without it, an exam has the seed of its file.
@@ -36,7 +35,7 @@ impl Library {
             scenarios: OnceCell::new(),
             lang,
             theme,
-            progress,
+            keeper: Keeper(progress),
             is_still: false,
             fresh_seed: None,
         }
@@ -46,7 +45,7 @@ impl Library {
     pub(crate) fn seed_for(&self, scenario: &Scenario) -> u64 {
         match self.fresh_seed {
             Some(fresh_seed) if scenario.lesson.as_ref().is_some_and(|it| it.draws_incident()) => {
-                fresh_seed()
+                self.keeper.attempts().unfinished_seed(&scenario.name).unwrap_or_else(fresh_seed)
             }
             _ => scenario.seed,
         }
@@ -78,7 +77,7 @@ impl Library {
             Some(mut player) => {
                 player.model = with_source(player.model, scenario);
                 player.model.is_still = self.is_still;
-                player.keeper = Some(keeper(self.progress.clone(), self.lang));
+                player.resume(self.keeper.clone());
                 AnyScreen::Lesson(Box::new(player))
             }
         }
@@ -112,7 +111,7 @@ impl Library {
 
 impl Catalog for Library {
     fn entries(&self) -> Vec<Entry> {
-        let progress = self.progress.as_deref().map(Progress::load).unwrap_or_default();
+        let progress = self.keeper.progress();
         let scenarios = self.scenarios().iter();
         scenarios.map(|(name, scenario)| entry(name, scenario, &progress)).collect()
     }
@@ -138,11 +137,6 @@ fn entry(name: &str, scenario: &Scenario, Progress(marks): &Progress) -> Entry {
 /// Returns the title of a scenario and, for a lesson, its section of the textbook.
 fn title(scenario: &Scenario, lang: Lang) -> String {
     with_section(scenario.title_in(lang), scenario.lesson.as_ref().map_or("", |l| &l.chapter), lang)
-}
-
-/// Returns a callback that saves progress in the file at `path`.
-fn keeper(path: Option<PathBuf>, lang: Lang) -> Keeper {
-    Box::new(move |lesson, mark| lang.scope(|| progress::keep_at(path.as_deref(), lesson, mark)))
 }
 
 /// Attaches the scenario's source text to the model so that the run can be saved, and shows the

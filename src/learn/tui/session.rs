@@ -45,6 +45,8 @@ pub(crate) enum ScreenRequest {
     Finished,
     /// Show all screens in this language.
     Language(Lang),
+    /// Undo in the attempt. A lesson takes this request before the session sees it.
+    Undo,
     /// Exit the program.
     Quit,
 }
@@ -261,7 +263,7 @@ impl Session {
             }
             Some(ScreenRequest::Quit) => self.quit = true,
             None if self.top().has_quit() => self.leave(),
-            None => {}
+            Some(ScreenRequest::Undo) | None => {}
         }
     }
 

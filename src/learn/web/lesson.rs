@@ -8,7 +8,7 @@ use super::{Session, misuse};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::outline::Outline;
 use crate::learn::player::path::{
-    Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun,
+    Attempt, Attempts, Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, Stop,
 };
 use crate::learn::player::{branch::Branch, branches::Branches};
 use crate::scenario::lesson::{Picture, shown::SPEEDS};
@@ -18,7 +18,7 @@ use engine::base::{Dur, Error, Lang, SimTime};
 /// The place in a lesson that a link names.
 #[derive(Clone, Copy)]
 enum LinkedPlace {
-    Beginning,
+    WhereLeft,
     Exercise,
     KeyMoment(Dur),
     Stop(usize),
@@ -40,7 +40,7 @@ impl LinkedPlace {
             return LinkedPlace::Stop(number as usize);
         }
         match request["t"].as_u64() {
-            None | Some(0) => LinkedPlace::Beginning,
+            None | Some(0) => LinkedPlace::WhereLeft,
             Some(t) => LinkedPlace::Time(Dur(t)),
         }
     }
@@ -105,18 +105,28 @@ impl Session {
     }
 
     pub(super) fn is_exercise(&self) -> bool {
-        matches!(self.run, LessonRun::Exercise(_))
+        self.run.is_exercise()
     }
 
-    /// Starts the lesson at the place that a link names.
+    /// Opens the lesson with the tab's own attempt, or else with a stored one, and goes to the
+    /// place that a link names.
     pub(super) fn start_lesson(&mut self, request: &Value) -> Result<Value, Error> {
-        let path = LessonPath::new(&self.scenario, self.seed);
+        let attempts = stored_attempts(request);
+        let mut seed = self.seed;
+        if request["isSeedDrawn"] == true {
+            seed = attempts.unfinished_seed(&self.scenario.name).unwrap_or(seed);
+        }
+        let path = LessonPath::new(&self.scenario, seed);
         let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;
+        match Attempt::deserialize(&request["attempt"]) {
+            Ok(own) if own.lesson == self.scenario.name => path.reopen(own, &attempts),
+            _ => path.open(&attempts),
+        }
         self.consultation = None;
         let place = LinkedPlace::read(request, self.picture());
         match place {
-            LinkedPlace::Beginning => {}
-            LinkedPlace::Exercise => path.press(LessonInput::Exercise, ExerciseAttempt::default()),
+            LinkedPlace::WhereLeft => {}
+            LinkedPlace::Exercise => path.visit(Stop::Exercise),
             LinkedPlace::KeyMoment(at) | LinkedPlace::Time(at) => path.go_to_text_at(at),
             LinkedPlace::Stop(number) => path.go_to_number(number),
         }
@@ -144,18 +154,36 @@ impl Session {
         self.path_reply(change, None)
     }
 
+    /// Returns the attempt. A page that stores the attempts itself also gets their new text.
+    pub(super) fn keep_attempt(&mut self, request: &Value, t: SimTime) -> Result<Value, Error> {
+        let path = self.path.as_mut().ok_or_else(not_started)?;
+        path.record(attempt(self.branches.current(), t));
+        let mut reply = json!({});
+        if request["attempts"].is_string() && path.has_unstored_changes() {
+            reply["attempts"] = path.add_to(stored_attempts(request)).into();
+            path.mark_stored();
+        }
+        reply["attempt"] = json!(path.attempt());
+        reply["hasPassed"] = path.has_passed().into();
+        Ok(reply)
+    }
+
     /// Opens the run that the path shows. `before` is the path's previous clock, if it had one.
     fn follow_path(&mut self, before: Option<LessonClock>) -> Result<PathChange, Error> {
         let path = self.path.as_ref().ok_or_else(not_started)?;
         let clock = path.clock();
         let has_moved = before != Some(clock);
         let has_strayed = !self.is_exercise() && !self.branch().actions().is_empty();
-        let is_new_run = clock.run != self.run || has_moved && has_strayed;
+        let is_new_run =
+            clock.run != self.run || path.seed() != self.seed || has_moved && has_strayed;
         if is_new_run {
             (self.plan, self.end) = path.plan();
+            self.seed = path.seed();
             self.outline = Outline::of_plan(&self.plan, self.seed);
             self.run = clock.run;
             self.branches = Branches::new(Branch::new(&self.plan, self.seed));
+            path.repeat_commands(&mut self.branches);
+            self.leave_time_after_actions();
         }
         self.end = self.end.max(clock.to);
         Ok(PathChange { has_moved, is_new_run })
@@ -180,6 +208,10 @@ impl Session {
             "next": next,
         }))
     }
+}
+
+fn stored_attempts(request: &Value) -> Attempts {
+    Attempts::read(request["attempts"].as_str().unwrap_or_default())
 }
 
 fn finish_dial_work(path: &mut LessonPath) {

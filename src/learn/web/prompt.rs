@@ -156,11 +156,16 @@ impl Session {
             return Err(Error::new(checks::NOT_FORMED));
         }
         self.branches.act(t, actions);
+        self.leave_time_after_actions();
+        Ok(())
+    }
+
+    pub(super) fn leave_time_after_actions(&mut self) {
         let branch = self.branch();
-        let end = branch.simulated_to().since(branch.formed_at()) + TIME_AFTER_ACTION;
+        let Some((last, _)) = branch.actions().last() else { return };
+        let end = last.since(branch.formed_at()) + TIME_AFTER_ACTION;
         let timeout = detection_ms(&self.plan);
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
-        Ok(())
     }
 }
 

@@ -59,6 +59,7 @@ impl Session {
                 self.start_lesson(request)
             }
             "press" => self.press(&request["input"], t),
+            "keep" => self.keep_attempt(request, t),
             "digest" => Ok(self.digest()),
             other => Err(misuse(&format!("unknown request: {other}"))),
         }

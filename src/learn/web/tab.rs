@@ -36,10 +36,9 @@ impl Tab {
         reply.unwrap_or_else(|error| json!({"error": error.to_string_in(lang)}))
     }
 
-    /// Returns the name of the lesson that has been started, and the learner's way through it.
-    pub fn lesson(&self) -> Option<(&str, &LessonPath)> {
-        let session = self.session.as_ref()?;
-        Some((&session.scenario.name, session.path.as_ref()?))
+    /// Returns the learner's way through the lesson that has been started.
+    pub fn lesson(&mut self) -> Option<&mut LessonPath> {
+        self.session.as_mut()?.path.as_mut()
     }
 
     fn reply(&mut self, request: &Value, lang: Lang) -> Reply {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { attemptSteps } from "./attempts.mjs";
 import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
 import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
@@ -992,6 +993,8 @@ step("the animation in the README plays a failover", async () => {
   assert.match(await wordsAt(40), /n4 took over from n1/);
   await page.close();
 });
+
+attemptSteps(step, home);
 
 for (const [what, does] of steps) {
   if (!only.test(what)) continue;

@@ -2,7 +2,6 @@
 //! built-in lessons.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex};
 
 use engine::base::Dur;
 use engine::base::Lang;
@@ -15,8 +14,8 @@ use ratatui::crossterm::event::{
 use slotscope::internal::tui::AnyScreen;
 use slotscope::internal::tui::Library;
 use slotscope::internal::tui::Msg;
+use slotscope::internal::tui::{Keeper, MainFigure, Mark, Progress};
 use slotscope::internal::tui::{LessonPlayer, Stage};
-use slotscope::internal::tui::{MainFigure, Mark};
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::rows;
@@ -469,18 +468,15 @@ fn a_blind_stage_shows_what_any_reply_has_revealed() {
 #[test]
 fn saves_progress_immediately_or_shows_the_error() {
     let mut learner = Learner::of(SMALL);
-    let kept = Arc::new(Mutex::new(Vec::new()));
-    let log = kept.clone();
-    learner.player.keeper = Some(Box::new(move |_, mark| {
-        log.lock().expect("a lock").push(mark);
-        if mark.passed { Err("the disk is full".into()) } else { Ok(()) }
-    }));
-    learner.go_to("How many slots?").type_in("5461\n");
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("lessons");
+    learner.player.keeper = Some(Keeper(Some(file.clone())));
+    learner.go_to("How many slots?").read().type_in("5461\n");
     let right = learner.player.mark().right;
-    let last = || kept.lock().expect("a lock").last().copied();
-    assert!(right > 0 && last() == Some(Mark { right, questions: 2, passed: false }));
-    learner.exercise().type_in("MSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
-    assert_eq!(last(), Some(Mark { right, questions: 2, passed: true }));
+    assert!(right > 0);
+    assert_eq!(Progress::load(&file).0["small"], Mark { right, questions: 2, passed: false });
+    learner.player.keeper = Some(Keeper(Some(file.join("below-a-file"))));
+    learner.exercise().type_in("MSET {b}1 x {b}2 y\n\n").read().sees("progress was not saved");
 }
 
 #[test]

@@ -1,10 +1,12 @@
 //! Spot the bug: the learner reads a script, watches it fail, and tries fixes until one passes.
 
+use serde::{Deserialize, Serialize};
+
 use super::card::{Card, CardBlock, CardChoice, CodeLine, LessonInput, TextPiece};
 use super::exercise_card::goal_line;
 use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::goal::{GoalResult, all_met};
+use crate::scenario::lesson::goal::all_met;
 use crate::scenario::lesson::staging::{Bug, Variant};
 use crate::scenario::lesson::with_section;
 use engine::base::Lang;
@@ -12,16 +14,15 @@ use engine::base::Lang;
 /// The version of a script that has the mistake. All others are attempts to fix it.
 const ORIGINAL: usize = 0;
 
-#[derive(Default)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct BugState {
     step: BugStep,
     /// The versions that have failed.
     failed: Vec<usize>,
-    /// The goals after the last run.
-    results: Vec<GoalResult>,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 enum BugStep {
     #[default]
     Read,
@@ -33,26 +34,45 @@ enum BugStep {
 }
 
 impl BugState {
-    /// `version` is the one that ran last.
-    fn is_fixed_by(&self, version: usize) -> bool {
-        version != ORIGINAL && all_met(&self.results)
+    /// Returns the version that ran last.
+    fn version(&self) -> usize {
+        match self.step {
+            BugStep::Ran(version) | BugStep::Fixed(version) => version,
+            BugStep::Read | BugStep::Pick => self.failed.last().copied().unwrap_or(ORIGINAL),
+        }
+    }
+
+    pub fn drop_outdated(&mut self, bug: &Bug) {
+        if self.version() >= bug.variants.len() {
+            *self = BugState::default();
+        }
     }
 }
 
 impl LessonPath {
-    pub(super) fn begin_bug(&mut self, bug_index: usize) {
-        self.bug = BugState::default();
-        self.clock =
-            LessonClock::at(LessonRun::Script(bug_index, ORIGINAL), self.lesson.bugs[bug_index].at);
+    pub(super) fn show_bug(&mut self, bug_index: usize) {
+        let bug = &self.lesson.bugs[bug_index];
+        let version = self.attempt.bug.version();
+        let mut time = bug.at;
+        if self.attempt.bug.step != BugStep::Read {
+            self.script_results = bug.run(version, &self.plan, self.seed());
+            time = bug.end;
+        }
+        self.clock = LessonClock::at(LessonRun::Script(bug_index, version), time);
+    }
+
+    /// `version` is the one that ran last.
+    fn is_fixed_by(&self, version: usize) -> bool {
+        version != ORIGINAL && all_met(&self.script_results)
     }
 
     /// Returns whether the card of a bug shows the script, rather than its output.
     pub fn shows_script(&self) -> bool {
-        !matches!(self.bug.step, BugStep::Ran(_))
+        !matches!(self.attempt.bug.step, BugStep::Ran(_))
     }
 
     pub(super) fn fix_count(&self, bug_index: usize) -> usize {
-        if self.bug.step == BugStep::Pick {
+        if self.attempt.bug.step == BugStep::Pick {
             self.lesson.bugs[bug_index].variants.len() - 1
         } else {
             0
@@ -60,18 +80,18 @@ impl LessonPath {
     }
 
     pub(super) fn continue_bug(&mut self, bug_index: usize) {
-        let order = self.lesson.bugs[bug_index].order(self.seed);
-        match self.bug.step {
+        let order = self.lesson.bugs[bug_index].order(self.seed());
+        match self.attempt.bug.step {
             BugStep::Read => self.run_script(bug_index, ORIGINAL),
-            BugStep::Pick => self.run_script(bug_index, order[self.highlighted]),
-            BugStep::Ran(version) if self.bug.is_fixed_by(version) => {
-                self.bug.step = BugStep::Fixed(version);
+            BugStep::Pick => self.run_script(bug_index, order[self.attempt.highlighted]),
+            BugStep::Ran(version) if self.is_fixed_by(version) => {
+                self.attempt.bug.step = BugStep::Fixed(version);
             }
             BugStep::Ran(version) => {
-                self.bug.failed.push(version);
-                self.bug.step = BugStep::Pick;
-                match order.iter().position(|version| !self.bug.failed.contains(version)) {
-                    Some(untried) => self.highlighted = untried,
+                self.attempt.bug.failed.push(version);
+                self.attempt.bug.step = BugStep::Pick;
+                match order.iter().position(|version| !self.attempt.bug.failed.contains(version)) {
+                    Some(untried) => self.attempt.highlighted = untried,
                     // With another seed, no fix may pass.
                     None => self.forward(),
                 }
@@ -81,17 +101,15 @@ impl LessonPath {
     }
 
     fn run_script(&mut self, bug_index: usize, version: usize) {
-        let bug = &self.lesson.bugs[bug_index];
-        self.bug.results = bug.run(version, &self.plan, self.seed);
-        self.bug.step = BugStep::Ran(version);
-        self.clock =
-            LessonClock { run: LessonRun::Script(bug_index, version), from: bug.at, to: bug.end };
+        self.attempt.bug.step = BugStep::Ran(version);
+        self.show_bug(bug_index);
+        self.clock.from = self.lesson.bugs[bug_index].at;
     }
 
     pub(super) fn bug_card(&self, card: &mut Card, bug_index: usize, lang: Lang) {
         let bug = &self.lesson.bugs[bug_index];
         card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
-        match self.bug.step {
+        match self.attempt.bug.step {
             BugStep::Read => {
                 card.text(bug.text.get(lang), Ink::Voice);
                 card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Text));
@@ -115,12 +133,12 @@ impl LessonPath {
     /// Returns the fixes that the learner can choose from.
     fn fixes(&self, bug: &Bug) -> CardBlock {
         let mut choices = Vec::new();
-        for version in bug.order(self.seed) {
+        for version in bug.order(self.seed()) {
             let code = TextPiece { text: bug.variants[version].snippet(), is_code: true };
-            let has_failed = self.bug.failed.contains(&version);
+            let has_failed = self.attempt.bug.failed.contains(&version);
             choices.push(CardChoice { pieces: vec![code], has_failed });
         }
-        CardBlock::Choices { choices, highlighted: self.highlighted }
+        CardBlock::Choices { choices, highlighted: self.attempt.highlighted }
     }
 
     fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize, lang: Lang) {
@@ -131,10 +149,10 @@ impl LessonPath {
             let label = words::PRINTS.get(lang);
             card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);
         }
-        for goal in &self.bug.results {
+        for goal in &self.script_results {
             card.verdict(goal.ok, &goal_line(goal, None, lang));
         }
-        if self.bug.is_fixed_by(version) {
+        if self.is_fixed_by(version) {
             return;
         }
         if let Some(why) = &variant.why {

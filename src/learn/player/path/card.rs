@@ -29,6 +29,10 @@ pub(crate) enum LessonInput {
     Hint,
     /// Go to the exercise, or start it again.
     Exercise,
+    /// Take back the last command, or the start of the exercise or of the lesson.
+    Undo,
+    /// Begin a new attempt at the lesson.
+    Restart,
     /// At the last stop, go on with the next lesson of the core path.
     Core,
     /// Save the card's [`ReportFile`]. The front end does that.

@@ -14,30 +14,18 @@ use crate::scenario::lesson::staging::{Dial, NotchRun};
 use engine::base::{Bilingual, Lang};
 use engine::world::plan::Plan;
 
-#[derive(Default)]
-pub(super) struct DialState {
-    notch: usize,
-    /// Whether the learner has turned the dial since coming to it.
-    has_turned: bool,
-    /// The notches that have been run. An `Error` here would cost the page's session its
-    /// `UnwindSafe`.
-    results: BTreeMap<usize, Result<NotchRun, Bilingual>>,
-}
+/// The notches that have been run. An `Error` here would cost the page's session its `UnwindSafe`.
+pub(super) type NotchRuns = BTreeMap<usize, Result<NotchRun, Bilingual>>;
 
 impl LessonPath {
-    pub(super) fn begin_dial(&mut self) {
-        self.turn_dial(self.lesson.dial.as_ref().map_or(0, |dial| dial.start));
-        self.dial.has_turned = false;
-    }
-
     /// Runs a notch, unless that has been done.
     fn run_notch(&mut self, notch: usize) {
         let Some(dial) = &self.lesson.dial else { return };
         if notch >= dial.notches.len() {
             return;
         }
-        self.dial.results.entry(notch).or_insert_with(|| {
-            let run = dial.run(notch, &self.source, &self.plan, self.seed);
+        self.notch_runs.entry(notch).or_insert_with(|| {
+            let run = dial.run(notch, &self.source, &self.plan, self.attempt.seed);
             run.map_err(|why| Bilingual::new(|| why.to_string()))
         });
     }
@@ -48,7 +36,7 @@ impl LessonPath {
             return None;
         }
         let dial = self.lesson.dial.as_ref()?;
-        (0..dial.notches.len()).find(|notch| !self.dial.results.contains_key(notch))
+        (0..dial.notches.len()).find(|notch| !self.notch_runs.contains_key(notch))
     }
 
     pub fn has_dial_work(&self) -> bool {
@@ -64,20 +52,20 @@ impl LessonPath {
 
     pub(super) fn turn_dial(&mut self, notch: usize) {
         self.run_notch(notch);
-        let (Some(dial), Some(result)) = (&self.lesson.dial, self.dial.results.get(&notch)) else {
+        let (Some(dial), Some(result)) = (&self.lesson.dial, self.notch_runs.get(&notch)) else {
             return;
         };
         let is_varied = notch != dial.start && result.is_ok();
         let run = if is_varied { LessonRun::Dial(notch) } else { LessonRun::Lesson };
         self.clock = LessonClock::at(run, dial.at);
-        self.dial.has_turned |= notch != dial.start;
-        self.dial.notch = notch;
+        self.attempt.has_turned |= notch != dial.start;
+        self.attempt.notch = notch;
     }
 
     /// Goes on, but not before the dial has been turned once.
     pub(super) fn leave_dial(&mut self) {
         let Some(dial) = &self.lesson.dial else { return };
-        if self.dial.has_turned {
+        if self.attempt.has_turned {
             self.forward();
         } else if dial.start + 1 < dial.notches.len() {
             self.turn_dial(dial.start + 1);
@@ -87,7 +75,7 @@ impl LessonPath {
     }
 
     pub(super) fn turned_plan(&self, notch: usize) -> Arc<Plan> {
-        match self.dial.results.get(&notch) {
+        match self.notch_runs.get(&notch) {
             Some(Ok(turned)) => turned.plan.clone(),
             _ => self.plan.clone(),
         }
@@ -99,19 +87,17 @@ impl LessonPath {
         card.text(dial.text.get(lang), Ink::Voice);
         let values = dial.notches.iter().map(|notch| notch.label.get(lang).into()).collect();
         let label = dial.label.get(lang).into();
-        card.blocks.push(CardBlock::Dial { label, values, chosen: self.dial.notch });
-        if !self.dial.has_turned {
+        card.blocks.push(CardBlock::Dial { label, values, chosen: self.attempt.notch });
+        if !self.attempt.has_turned {
             card.button(LessonInput::Enter, words::TURN.get(lang));
         }
-        if let Some(Err(why)) = self.dial.results.get(&self.dial.notch) {
+        if let Some(Err(why)) = self.notch_runs.get(&self.attempt.notch) {
             card.code(why.get(lang).lines().map(String::from), Ink::Bad);
         }
         card.cue.pointers.clone_from(&dial.pointers);
-        card.cue.figures.push(self.dial.comparison(dial, lang));
+        card.cue.figures.push(self.comparison(dial, lang));
     }
-}
 
-impl DialState {
     /// Returns a row for each value and a column for each measure.
     fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
         let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
@@ -120,7 +106,7 @@ impl DialState {
         let largest = amounts.max().unwrap_or(0);
         for (notch, value) in dial.notches.iter().enumerate() {
             let (sign, ink) =
-                if notch == self.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
+                if notch == self.attempt.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
             let part = u128::from(self.bar_amount(notch)) * u128::from(FULL_LENGTH);
             let length = part.div_ceil(largest.max(1).into()) as u32;
             let text = self.readings(dial, notch, ink, lang);
@@ -140,7 +126,7 @@ impl DialState {
 
     /// Returns `None` until the notch has been run.
     fn numbers(&self, notch: usize) -> Option<&[Option<u64>]> {
-        Some(&self.results.get(&notch)?.as_ref().ok()?.numbers)
+        Some(&self.notch_runs.get(&notch)?.as_ref().ok()?.numbers)
     }
 
     fn readings(&self, dial: &Dial, notch: usize, ink: Ink, lang: Lang) -> Vec<Span> {

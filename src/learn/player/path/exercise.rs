@@ -1,9 +1,14 @@
 //! The exercise: the learner types commands, and Enter checks them. A learner who is stuck gets the
 //! hints, then the solution, and can then go on. `exercise_card` has the words.
 
+use std::sync::Arc;
+
+use super::attempt::{Attempt, Check};
 use super::card::LessonInput;
+use super::commands::Commands;
 use super::judgement::{CheckResult, judge};
 use super::{LessonClock, LessonPath, LessonRun};
+use crate::scenario::console::steps;
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
 use engine::base::{Dur, SimTime};
@@ -16,29 +21,6 @@ pub(crate) struct ExerciseAttempt<'a> {
     pub actions: &'a [(SimTime, Action)],
     /// The time since the deployment was formed.
     pub now: Dur,
-}
-
-#[derive(Default)]
-pub(super) struct ExerciseState {
-    starts: usize,
-    /// The indices of the hints that have been given, the latest last.
-    hints: Vec<usize>,
-    /// The faults that were repaired at the last check or hint.
-    repaired: Vec<usize>,
-    shows_solution: bool,
-    has_passed: bool,
-    /// The actions of the last check.
-    checked: Option<Vec<(SimTime, Action)>>,
-    /// The result of the last check, while it is shown.
-    outcome: Option<CheckResult>,
-    /// The answer that has passed, or else the one that was checked last.
-    best: Option<CheckedAnswer>,
-}
-
-pub(super) struct CheckedAnswer {
-    pub steps: Vec<Step>,
-    pub checked_at: Dur,
-    pub repaired: Vec<usize>,
 }
 
 /// What the learner can ask for while working. Enter goes through these in order.
@@ -56,78 +38,94 @@ impl LessonPath {
     }
 
     pub fn has_passed(&self) -> bool {
-        self.exercise.has_passed
-    }
-
-    pub fn hints(&self) -> usize {
-        self.exercise.hints.len()
+        self.counted_result.as_ref().is_some_and(|it| all_met(&it.results))
     }
 
     pub fn shows_solution(&self) -> bool {
-        self.exercise.shows_solution
+        self.attempt.saw_solution
     }
 
     /// Returns the index of the mistake that the card explains.
     pub fn mistake(&self) -> Option<usize> {
-        self.exercise.outcome.as_ref()?.mistake
+        self.shown_check()?.mistake
     }
 
     /// Returns the result of the check that the card shows. Empty while the learner works.
     pub fn results(&self) -> &[GoalResult] {
-        self.exercise.outcome.as_ref().map_or(&[], |outcome| &outcome.results)
-    }
-
-    pub(super) fn begin_exercise(&mut self) {
-        self.exercise.starts += 1;
-        self.exercise.checked = None;
-        self.exercise.repaired.clear();
-        self.exercise.outcome = None;
-        self.clock = LessonClock::at(
-            LessonRun::Exercise(self.exercise.starts),
-            self.assignment.exercise.pause,
-        );
+        self.shown_check().map_or(&[], |outcome| &outcome.results)
     }
 
     /// Returns the last check, while the card shows it.
     pub(super) fn shown_check(&self) -> Option<&CheckResult> {
-        self.exercise.outcome.as_ref()
+        if self.attempt.shows_check { self.last_result.as_deref() } else { None }
     }
 
-    pub(super) fn best_answer(&self) -> Option<&CheckedAnswer> {
-        self.exercise.best.as_ref()
+    pub(super) fn show_exercise(&mut self) {
+        let time = self.shown_check().map_or(self.exercise_time(), |outcome| outcome.checked_at);
+        self.clock = LessonClock::at(LessonRun::Exercise(self.exercise_starts), time);
+    }
+
+    /// Replaces the commands by these steps. Undo brings them back.
+    pub(super) fn start_over(&mut self, steps: &[Step]) {
+        let lines = steps.iter().map(|step| (step.at, steps::line(&step.action))).collect();
+        let now = steps.last().map_or(Dur::ZERO, |step| step.at);
+        self.attempt.replace_commands(Commands { lines, now });
+        self.run_changed_commands();
+    }
+
+    pub(super) fn run_changed_commands(&mut self) {
+        self.attempt.last_check = None;
+        self.attempt.shows_check = false;
+        self.last_result = None;
+        self.exercise_starts += 1;
+        self.show_exercise();
+    }
+
+    /// Returns the faults that were repaired at the last check.
+    fn repaired(&self) -> Vec<usize> {
+        self.last_result.as_ref().map_or(Vec::new(), |outcome| repaired_faults(&outcome.results))
     }
 
     /// Returns whether a hint is about something that is still wrong.
-    fn is_relevant(&self, hint: usize) -> bool {
-        let topic = self.assignment.hint_topics()[hint];
-        topic.is_none_or(|fault| !self.exercise.repaired.contains(&fault))
+    fn is_relevant(&self, hint: usize, repaired: &[usize]) -> bool {
+        self.assignment.hint_topics()[hint].is_none_or(|fault| !repaired.contains(&fault))
     }
 
-    fn next_hint(&self) -> Option<usize> {
+    fn next_hint(&self, repaired: &[usize]) -> Option<usize> {
         let mut all = 0..self.assignment.exercise.hints.len();
-        all.find(|hint| self.is_relevant(*hint) && !self.exercise.hints.contains(hint))
+        all.find(|hint| self.is_relevant(*hint, repaired) && !self.attempt.hints.contains(hint))
     }
 
     pub(super) fn current_hint(&self) -> Option<usize> {
-        self.exercise.hints.iter().copied().rfind(|&hint| self.is_relevant(hint))
+        let repaired = self.repaired();
+        self.attempt.hints.iter().copied().rfind(|&hint| self.is_relevant(hint, &repaired))
     }
 
     fn give_hint(&mut self, attempt: ExerciseAttempt<'_>) {
-        let is_checked = self.exercise.checked.as_deref() == Some(attempt.actions);
-        if !is_checked && self.is_exam() {
+        let mut repaired = self.repaired();
+        if !self.is_checked(attempt) && self.is_exam() {
             let answer = self.assignment.steps_of(attempt.actions);
-            self.exercise.repaired =
-                repaired_faults(&self.assignment.check_goals(&answer, attempt.now));
+            repaired = repaired_faults(&self.assignment.check_goals(&answer, attempt.now));
         }
-        self.exercise.hints.extend(self.next_hint());
+        self.attempt.hints.extend(self.next_hint(&repaired));
+    }
+
+    /// Returns whether another check would have the same result as the last one.
+    fn is_checked(&self, attempt: ExerciseAttempt<'_>) -> bool {
+        let (Some(check), Some(outcome)) = (&self.attempt.last_check, &self.last_result) else {
+            return false;
+        };
+        check.commands.lines == self.commands_of(attempt).lines && attempt.now <= outcome.checked_at
     }
 
     pub(super) fn request_of_enter(&self, attempt: ExerciseAttempt<'_>) -> ExerciseRequest {
-        if self.exercise.checked.as_deref() != Some(attempt.actions) {
+        if self.shows_solution() && attempt.actions.is_empty() {
+            ExerciseRequest::GiveUp
+        } else if !self.is_checked(attempt) {
             ExerciseRequest::Check
-        } else if self.next_hint().is_some() {
+        } else if self.next_hint(&self.repaired()).is_some() {
             ExerciseRequest::Hint
-        } else if !self.exercise.shows_solution {
+        } else if !self.shows_solution() {
             ExerciseRequest::Solution
         } else {
             ExerciseRequest::GiveUp
@@ -139,19 +137,24 @@ impl LessonPath {
         input: &LessonInput,
         attempt: ExerciseAttempt<'_>,
     ) {
-        if let Some(outcome) = &self.exercise.outcome {
+        let is_enter = *input == LessonInput::Enter;
+        if let Some(outcome) = self.shown_check() {
             if all_met(&outcome.results) {
-                if *input == LessonInput::Enter {
+                if is_enter {
                     self.forward();
                 }
-                return;
+            } else if is_enter && let Some(steps) = outcome.in_time.clone() {
+                self.start_over(&steps);
+            } else {
+                // Any input closes a failed check, and Enter does nothing more.
+                self.attempt.shows_check = false;
+                self.show_exercise();
+                if !is_enter {
+                    let now = self.exercise_time();
+                    self.handle_exercise_input(input, ExerciseAttempt { now, ..attempt });
+                }
             }
-            // Any input closes a failed check, and Enter does nothing more.
-            self.clock = LessonClock::at(self.clock.run, outcome.left_at);
-            self.exercise.outcome = None;
-            if *input == LessonInput::Enter {
-                return;
-            }
+            return;
         }
         let request = match input {
             LessonInput::Enter => self.request_of_enter(attempt),
@@ -170,11 +173,9 @@ impl LessonPath {
 
     fn show_solution(&mut self) {
         // The solution is written for a run in which nothing else has been done.
-        self.begin_exercise();
-        // Neither a check of that run nor a hint is worth offering.
-        self.exercise.checked = Some(Vec::new());
-        self.exercise.hints = (0..self.assignment.exercise.hints.len()).collect();
-        self.exercise.shows_solution = true;
+        self.start_over(&[]);
+        self.attempt.hints = (0..self.assignment.exercise.hints.len()).collect();
+        self.attempt.saw_solution = true;
     }
 
     /// Returns whether the faults were drawn from the seed.
@@ -183,23 +184,36 @@ impl LessonPath {
     }
 
     fn check_exercise(&mut self, attempt: ExerciseAttempt<'_>) {
-        let answer = self.assignment.steps_of(attempt.actions);
-        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
-        let outcome = judge(&self.assignment, attempt, earlier);
-        let end = outcome.checked_at;
-        let has_passed = all_met(&outcome.results);
-        self.exercise.repaired = repaired_faults(&outcome.results);
-        if has_passed || !self.exercise.has_passed {
-            let repaired = self.exercise.repaired.clone();
-            self.exercise.best = Some(CheckedAnswer { steps: answer, checked_at: end, repaired });
+        let earlier = self.attempt.last_check.as_ref().map_or(0, |it| it.commands.lines.len());
+        let check = Check { commands: self.commands_of(attempt), earlier };
+        let outcome = Arc::new(judge(&self.assignment, attempt, earlier));
+        if all_met(&outcome.results) || !self.has_passed() {
+            self.attempt.counted_check = Some(check.clone());
+            self.counted_result = Some(outcome.clone());
         }
-        self.exercise.has_passed |= has_passed;
         // The result of an exam counts the hints, so there they come only on request.
         if outcome.is_unexplained_failure() && !attempt.actions.is_empty() && !self.is_exam() {
-            self.exercise.hints.extend(self.next_hint());
+            self.attempt.hints.extend(self.next_hint(&[]));
         }
-        self.exercise.checked = Some(attempt.actions.to_vec());
-        self.exercise.outcome = Some(outcome);
-        self.clock = LessonClock { run: self.clock.run, from: attempt.now, to: end };
+        self.clock = LessonClock { run: self.clock.run, from: attempt.now, to: outcome.checked_at };
+        self.attempt.last_check = Some(check);
+        self.attempt.shows_check = true;
+        self.last_result = Some(outcome);
+    }
+
+    pub(super) fn judge_stored_checks(&mut self) {
+        let Attempt { last_check, counted_check, .. } = &self.attempt;
+        self.last_result = last_check.as_ref().map(|check| self.judge_stored(check));
+        self.counted_result = if counted_check == last_check {
+            self.last_result.clone()
+        } else {
+            counted_check.as_ref().map(|check| self.judge_stored(check))
+        };
+    }
+
+    pub(super) fn judge_stored(&self, Check { commands, earlier }: &Check) -> Arc<CheckResult> {
+        let actions = self.actions_of(commands);
+        let attempt = ExerciseAttempt { actions: &actions, now: commands.now };
+        Arc::new(judge(&self.assignment, attempt, actions.len().min(*earlier)))
     }
 }

@@ -16,7 +16,7 @@ impl LessonPath {
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
         card.heading = words::EXERCISE.get(lang).into();
         if self.is_exam() {
-            card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed);
+            card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed());
         }
         card.cue.is_blind = self.assignment.exercise.blind;
         card.cue.pointers.clone_from(&self.assignment.exercise.pointers);

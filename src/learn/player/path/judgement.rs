@@ -32,8 +32,6 @@ pub(super) struct CheckResult {
     pub is_out_of_time: bool,
     /// Whether commands from before an earlier check are part of this one.
     pub is_repeated: bool,
-    /// Where the learner was.
-    pub left_at: Dur,
 }
 
 impl CheckResult {
@@ -63,7 +61,6 @@ pub(super) fn judge(
         mistake: None,
         is_out_of_time: false,
         is_repeated: earlier > 0,
-        left_at: attempt.now,
     };
     if all_met(&check.results) {
         check.baseline = assignment.check_goals(&[], checked_at);

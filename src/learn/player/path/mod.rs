@@ -3,23 +3,28 @@
 //! A front end passes the learner's [`LessonInput`] to [`LessonPath::press`], shows
 //! [`LessonPath::card`], and keeps its timeline where [`LessonPath::clock`] says:
 //!
-//! - If the clock's `run` has changed, it opens [`LessonPath::plan`] in a new timeline. It does so
-//!   too if the clock has changed and the learner has acted in a run other than the exercise.
+//! - If the clock's `run` has changed, it opens [`LessonPath::plan`] in a new timeline, and calls
+//!   [`LessonPath::repeat_commands`]. It does so too if the seed has changed, or if the clock has
+//!   changed and the learner has acted in a run other than the exercise.
 //! - If the clock has changed, it seeks to `from`. If `to` is later, it plays until then and calls
 //!   [`LessonPath::arrive`].
 //!
-//! The path measures answers and goals in runs of its own, so it never reads that timeline.
-//! `question`, `dial`, `bug`, `exercise` and `report` each have the state and the cards of one kind
+//! All that the learner has done is in the path's [`Attempt`], which `resume` stores and goes on
+//! with. The path measures answers and goals in runs of its own, so it never reads that timeline.
+//! `question`, `dial`, `bug`, `exercise` and `report` each have the rules and the cards of one kind
 //! of stop, and `stop_card` has the cards of the others.
 
+mod attempt;
 mod bug;
 mod card;
+mod commands;
 mod dial;
 mod exercise;
 mod exercise_card;
 mod judgement;
 mod question;
 mod report;
+mod resume;
 mod stop_card;
 mod stops;
 #[cfg(test)]
@@ -30,22 +35,25 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
+pub(crate) use self::attempt::{Attempt, Attempts};
 use self::bug::BugState;
 pub(crate) use self::card::{Card, CardBlock, CardChoice, LessonInput, TextPiece};
-use self::dial::DialState;
+use self::dial::NotchRuns;
 pub(crate) use self::exercise::ExerciseAttempt;
-use self::exercise::ExerciseState;
 pub(crate) use self::exercise_card::goal_line;
 pub use self::exercise_card::solution_lines;
-pub use self::question::Reply;
+use self::judgement::CheckResult;
 pub(crate) use self::report::ExamReport;
+use self::resume::Stored;
 pub(crate) use self::stop_card::title;
 pub(crate) use self::stops::Stop;
 use self::stops::{ScheduledStop, stops};
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::course;
+use crate::scenario::lesson::exam::{Truth, formed_at};
+use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::{Lesson, Scenario, Source, library};
-use engine::base::Dur;
+use engine::base::{Dur, SimTime};
 use engine::world::plan::Plan;
 
 /// The wall-clock time that the way to the next stop should take, apart from slow motion.
@@ -65,6 +73,12 @@ pub(crate) enum LessonRun {
     Script(usize, usize),
     /// The exercise, and how often it has been started.
     Exercise(usize),
+}
+
+impl LessonRun {
+    pub fn is_exercise(self) -> bool {
+        matches!(self, LessonRun::Exercise(_))
+    }
 }
 
 /// Where the front end's timeline should be. Times count from the formation of the deployment.
@@ -91,29 +105,30 @@ impl LessonClock {
     }
 }
 
-/// A learner's way through one lesson.
+/// A learner's way through one lesson: an attempt, and what follows from it.
 pub(crate) struct LessonPath {
-    name: String,
+    attempt: Attempt,
+    stored: Stored,
     lesson: Arc<Lesson>,
     assignment: Assignment,
     /// The lesson's file, which the dial varies.
     source: Source,
     plan: Arc<Plan>,
-    seed: u64,
     end: Dur,
     /// Whether a built-in lesson follows.
     has_next: bool,
     stops: Vec<ScheduledStop>,
-    index: usize,
     clock: LessonClock,
-    /// The text of the card's field.
-    typed: String,
-    /// The position of the highlighted choice.
-    highlighted: usize,
-    replies: Vec<Reply>,
-    dial: DialState,
-    bug: BugState,
-    exercise: ExerciseState,
+    /// The truth of each question, once it has been shown.
+    truths: Vec<Option<Truth>>,
+    notch_runs: NotchRuns,
+    /// The goals after the last run of a bug's script.
+    script_results: Vec<GoalResult>,
+    exercise_formed_at: SimTime,
+    exercise_starts: usize,
+    /// The results of the attempt's `last_check` and `counted_check`.
+    last_result: Option<Arc<CheckResult>>,
+    counted_result: Option<Arc<CheckResult>>,
     /// Set if the latest input has finished the lesson.
     exit: Option<LessonExit>,
 }
@@ -131,22 +146,23 @@ impl LessonPath {
         let lesson = scenario.lesson.clone()?;
         let is_built_in =
             library::find(&scenario.name).is_some_and(|p| p.starts_with("@/lessons/"));
+        let assignment = Assignment::new(&lesson, &scenario.plan, seed);
         Some(LessonPath {
-            name: scenario.name.clone(),
-            assignment: Assignment::new(&lesson, &scenario.plan, seed),
+            attempt: Attempt { lesson: scenario.name.clone(), seed, ..Attempt::default() },
+            stored: Stored::default(),
             plan: scenario.plan.clone(),
-            seed,
             end: scenario.script.end,
             has_next: is_built_in && (lesson.order as usize) < library::count(),
             stops: stops(&lesson),
-            index: 0,
             clock: LessonClock::at(LessonRun::Lesson, Dur::ZERO),
-            typed: String::new(),
-            highlighted: 0,
-            replies: vec![Reply::default(); lesson.predictions.len()],
-            dial: DialState::default(),
-            bug: BugState::default(),
-            exercise: ExerciseState::default(),
+            truths: vec![None; lesson.predictions.len()],
+            notch_runs: NotchRuns::new(),
+            script_results: Vec::new(),
+            exercise_formed_at: formed_at(&assignment.plan, seed),
+            exercise_starts: 0,
+            last_result: None,
+            counted_result: None,
+            assignment,
             exit: None,
             lesson,
             source: scenario.source.clone(),
@@ -159,7 +175,11 @@ impl LessonPath {
 
     /// Returns the current stop or, while the clock is playing, the one that it leads to.
     pub fn stop(&self) -> Stop {
-        self.stops[self.index].stop
+        self.attempt.stop
+    }
+
+    fn index(&self) -> usize {
+        self.stops.iter().position(|other| other.stop == self.stop()).unwrap_or(0)
     }
 
     pub fn clock(&self) -> LessonClock {
@@ -188,12 +208,8 @@ impl LessonPath {
         self.lesson.says[self.lesson.saying(self.clock.from)?].shown.speed
     }
 
-    pub fn replies(&self) -> &[Reply] {
-        &self.replies
-    }
-
     pub fn typed(&self) -> &str {
-        &self.typed
+        &self.attempt.typed
     }
 
     /// Returns whether the learner has pressed Enter at the last stop.
@@ -212,7 +228,7 @@ impl LessonPath {
     /// Returns the next lesson of the core path, if the last stop offers it beside the next lesson.
     fn core_shortcut(&self) -> Option<u32> {
         let order = self.lesson.order;
-        if !self.has_next || !course::is_core(order) || self.index + 1 < self.stops.len() {
+        if !self.has_next || !course::is_core(order) || self.index() + 1 < self.stops.len() {
             return None;
         }
         course::next_core(order).filter(|next| *next > order + 1)
@@ -220,30 +236,59 @@ impl LessonPath {
 
     /// Handles an input. `attempt` matters only in the exercise.
     pub fn press(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
+        self.record(attempt);
         self.exit = None;
+        self.attempt.is_resumed = false;
         match input {
             LessonInput::Core if self.core_shortcut().is_some() => {
                 self.exit = Some(LessonExit::CorePath);
             }
+            LessonInput::Exercise if self.stop() == Stop::Exercise => self.start_over(&[]),
             LessonInput::Exercise => self.visit(Stop::Exercise),
+            LessonInput::Undo if self.takes_undo() => self.undo(),
+            LessonInput::Restart => self.restart(),
             LessonInput::Back => self.back(),
             LessonInput::Enter if self.clock.is_playing() => self.arrive(),
             _ if self.clock.is_playing() => {}
             _ => self.press_at_stop(input, attempt),
+        }
+        self.attempt.is_finished = self.exit.is_some();
+    }
+
+    /// Returns whether undo concerns the attempt, rather than an experiment in the lesson's run.
+    pub fn takes_undo(&self) -> bool {
+        match self.stop() {
+            Stop::Goal => self.stored.other.is_some(),
+            Stop::Exercise if self.shown_check().is_some_and(|it| all_met(&it.results)) => false,
+            Stop::Exercise => self.attempt.can_restore() || !self.attempt.commands.lines.is_empty(),
+            _ => false,
+        }
+    }
+
+    fn undo(&mut self) {
+        if self.stop() == Stop::Goal {
+            self.return_to_other_attempt();
+        } else {
+            self.attempt.undo_command();
+            self.run_changed_commands();
         }
     }
 
     fn press_at_stop(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
         match (input, self.stop()) {
             (LessonInput::Type(text), Stop::Keys) => {
-                self.typed = text.chars().filter(|c| !c.is_control()).take(MAX_KEY).collect();
+                self.attempt.typed =
+                    text.chars().filter(|c| !c.is_control()).take(MAX_KEY).collect();
             }
             (LessonInput::Type(text), Stop::Ask(_)) => {
-                self.typed = text.chars().filter(char::is_ascii_digit).take(MAX_DIGITS).collect();
+                self.attempt.typed =
+                    text.chars().filter(char::is_ascii_digit).take(MAX_DIGITS).collect();
             }
-            (LessonInput::Highlight(i), _) if i < self.choice_count() => self.highlighted = i,
+            (LessonInput::Highlight(i), _) if i < self.choice_count() => {
+                self.attempt.highlighted = i
+            }
             (LessonInput::Choose(i), _) if i < self.choice_count() => {
-                self.highlighted = i;
+                self.attempt.highlighted = i;
                 self.press_at_stop(LessonInput::Enter, attempt);
             }
             (LessonInput::Enter, Stop::Ask(i)) => self.give_answer(i),
@@ -260,17 +305,15 @@ impl LessonPath {
     /// Ends the way to the current stop.
     pub fn arrive(&mut self) {
         self.clock.from = self.clock.to;
-        match self.stop() {
-            Stop::Ask(i) => self.replies[i].asked = true,
-            Stop::Answer(i) => self.reveal(i),
-            _ => {}
+        if let Stop::Answer(i) = self.stop() {
+            self.reveal(i);
         }
     }
 
     /// Returns the number of choices on the card.
     fn choice_count(&self) -> usize {
         match self.stop() {
-            Stop::Ask(i) => self.lesson.predictions[i].order(self.seed).len(),
+            Stop::Ask(i) => self.lesson.predictions[i].order(self.seed()).len(),
             Stop::Bug(i) => self.fix_count(i),
             _ => 0,
         }
@@ -285,15 +328,16 @@ impl LessonPath {
 
     /// Returns whether the learner has seen the answer to the question at this stop.
     fn is_answered(&self, index: usize) -> bool {
-        matches!(self.stops[index].stop, Stop::Ask(i) if self.replies[i].truth.is_some())
+        matches!(self.stops[index].stop, Stop::Ask(i) if self.truths[i].is_some())
     }
 
     fn forward(&mut self) {
-        let Some(next) = (self.index + 1..self.stops.len()).find(|i| !self.is_answered(*i)) else {
+        let Some(next) = (self.index() + 1..self.stops.len()).find(|i| !self.is_answered(*i))
+        else {
             self.exit = Some(LessonExit::NextLesson);
             return;
         };
-        match self.stops[self.index].at.zip(self.stops[next].at) {
+        match self.stops[self.index()].at.zip(self.stops[next].at) {
             Some((from, to)) if from < to => {
                 self.enter(next);
                 self.clock = LessonClock { run: LessonRun::Lesson, from, to };
@@ -303,7 +347,7 @@ impl LessonPath {
     }
 
     fn back(&mut self) {
-        if let Some(previous) = (0..self.index).rfind(|i| !self.is_answered(*i)) {
+        if let Some(previous) = (0..self.index()).rfind(|i| !self.is_answered(*i)) {
             self.go_to(previous);
         }
     }
@@ -325,27 +369,37 @@ impl LessonPath {
     /// Goes to a stop without playing.
     fn go_to(&mut self, index: usize) {
         self.enter(index);
-        self.arrive();
+        self.show_stop();
     }
 
+    /// Makes a stop the current one, as the learner first finds it.
     fn enter(&mut self, index: usize) {
-        self.index = index;
-        self.typed.clear();
-        self.highlighted = 0;
-        let ScheduledStop { stop, at } = self.stops[index];
-        if let Some(at) = at {
-            self.clock = LessonClock::at(LessonRun::Lesson, at);
+        let attempt = &mut self.attempt;
+        attempt.stop = self.stops[index].stop;
+        attempt.typed = match &self.lesson.keys {
+            Some(keys) if attempt.stop == Stop::Keys => keys.first.clone(),
+            _ => String::new(),
+        };
+        attempt.highlighted = 0;
+        attempt.is_resumed = false;
+        attempt.notch = self.lesson.dial.as_ref().map_or(0, |dial| dial.start);
+        attempt.has_turned = false;
+        attempt.bug = BugState::default();
+        if attempt.stop == Stop::Exercise {
+            // The front end's run may have commands from the stops after the exercise.
+            self.exercise_starts += 1;
         }
-        match stop {
-            Stop::Keys => {
-                if let Some(keys) = &self.lesson.keys {
-                    self.typed.push_str(&keys.first);
-                }
-            }
-            Stop::Dial => self.begin_dial(),
-            Stop::Bug(i) => self.begin_bug(i),
-            Stop::Exercise => self.begin_exercise(),
-            _ => {}
+    }
+
+    /// Sets the clock to what the attempt's stop shows.
+    fn show_stop(&mut self) {
+        match (self.stop(), self.stops[self.index()].at) {
+            (Stop::Ask(i), _) if self.truths[i].is_some() => self.visit(Stop::Answer(i)),
+            (_, Some(at)) => self.clock = LessonClock::at(LessonRun::Lesson, at),
+            (Stop::Dial, _) => self.turn_dial(self.attempt.notch),
+            (Stop::Bug(i), _) => self.show_bug(i),
+            _ => self.show_exercise(),
         }
+        self.arrive();
     }
 }

@@ -8,16 +8,6 @@ use crate::scenario::lesson::exam::{Truth, replay};
 use crate::scenario::lesson::{Answer, Prediction};
 use engine::base::{Lang, tr};
 
-/// The learner's answer to a question, along with the correct answer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Reply {
-    pub asked: bool,
-    /// The learner's answer, or `None` if the question is still open or was skipped.
-    pub given: Option<Truth>,
-    pub truth: Option<Truth>,
-    pub right: bool,
-}
-
 /// The truth of a question that the run does not answer, which can happen with another seed. No
 /// question has this choice, so no answer matches it.
 const UNDECIDED: Truth = Truth::Choice(usize::MAX);
@@ -25,47 +15,69 @@ const UNDECIDED: Truth = Truth::Choice(usize::MAX);
 /// Says how the learner's answer compares with the truth. `truth` is the sentence with the right
 /// answer.
 fn describe_accuracy(
-    reply: Reply,
     prediction: &Prediction,
+    (guess, right): (Truth, Truth),
     given: &str,
     truth: &str,
     lang: Lang,
 ) -> String {
-    if reply.given == reply.truth {
+    if guess == right {
         return tr!(lang, "Correct: {given}.", "答对了，是{given}。");
     }
-    let said = match (reply.given, reply.truth) {
-        _ if reply.right => tr!(
-            lang,
-            "You said {given}, which is close enough.",
-            "你的预测是{given}，在误差范围内。"
-        ),
-        (Some(guess), Some(right)) if prediction.is_close(guess, right) => {
-            tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
-        }
-        _ => you_said(given, lang),
+    let said = if prediction.is_right(guess, right) {
+        tr!(lang, "You said {given}, which is close enough.", "你的预测是{given}，在误差范围内。")
+    } else if prediction.is_close(guess, right) {
+        tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
+    } else {
+        you_said(given, lang)
     };
     tr!(lang, "{said} {truth}", "{said}{truth}")
 }
 
 impl LessonPath {
+    /// Returns the number of correct answers, and the number of questions.
+    pub fn score(&self) -> (usize, usize) {
+        let count = self.truths.len();
+        ((0..count).filter(|&question| self.is_right(question)).count(), count)
+    }
+
+    fn is_right(&self, question: usize) -> bool {
+        let both = self.given(question).zip(self.truths[question]);
+        both.is_some_and(|(given, truth)| self.lesson.predictions[question].is_right(given, truth))
+    }
+
+    fn given(&self, question: usize) -> Option<Truth> {
+        let answer = *self.attempt.answers.get(&question)?;
+        Some(match self.lesson.predictions[question].answer {
+            Answer::Choice(_) => Truth::Choice(answer as usize),
+            Answer::Number { .. } => Truth::Number(answer),
+        })
+    }
+
     pub(super) fn give_answer(&mut self, question: usize) {
         let prediction = &self.lesson.predictions[question];
-        self.replies[question].given = match prediction.answer {
-            Answer::Choice(_) => Some(Truth::Choice(prediction.order(self.seed)[self.highlighted])),
-            Answer::Number { .. } => self.typed.parse().ok().map(Truth::Number),
+        let given = match prediction.answer {
+            Answer::Choice(_) => {
+                Some(prediction.order(self.seed())[self.attempt.highlighted] as u64)
+            }
+            Answer::Number { .. } => self.attempt.typed.parse().ok(),
         };
+        // Another window may have shown the truth.
+        if self.truths[question].is_none() {
+            self.attempt.answers.remove(&question);
+            self.attempt.answers.extend(given.map(|answer| (question, answer)));
+        }
         self.forward();
     }
 
     pub(super) fn reveal(&mut self, question: usize) {
         let prediction = &self.lesson.predictions[question];
-        let reply = &mut self.replies[question];
-        if reply.truth.is_none() {
-            let (w, book) = replay(&self.plan, self.seed, &[], prediction.until);
-            let truth = prediction.truth(&w, &book).unwrap_or(UNDECIDED);
-            reply.truth = Some(truth);
-            reply.right = reply.given.is_some_and(|given| prediction.is_right(given, truth));
+        if self.truths[question].is_none() {
+            let (w, book) = replay(&self.plan, self.seed(), &[], prediction.until);
+            self.truths[question] = Some(prediction.truth(&w, &book).unwrap_or(UNDECIDED));
+        }
+        if !self.attempt.revealed.contains(&question) {
+            self.attempt.revealed.push(question);
         }
     }
 
@@ -81,18 +93,19 @@ impl LessonPath {
                     pieces: pieces(all[index].text.get(lang)),
                     has_failed: false,
                 };
-                let choices = prediction.order(self.seed).into_iter().map(choice).collect();
-                card.blocks.push(CardBlock::Choices { choices, highlighted: self.highlighted });
+                let choices = prediction.order(self.seed()).into_iter().map(choice).collect();
+                card.blocks
+                    .push(CardBlock::Choices { choices, highlighted: self.attempt.highlighted });
             }
             Answer::Number { measure, near } => {
                 let unit = measure.with_unit(&"", lang);
                 let after = format!("{unit} {}", tolerance(measure, *near, lang)).trim().into();
                 card.blocks.push(CardBlock::Field {
-                    text: self.typed.clone(),
+                    text: self.attempt.typed.clone(),
                     is_number: true,
                     after,
                 });
-                if self.typed.is_empty() {
+                if self.attempt.typed.is_empty() {
                     enter = words::SKIP;
                 }
             }
@@ -103,10 +116,10 @@ impl LessonPath {
     /// Fills the card for the time after a question.
     pub(super) fn waiting_card(&self, card: &mut Card, question: usize, lang: Lang) {
         card.cue.pointers.clone_from(&self.lesson.predictions[question].question_pointers);
-        if self.replies[question].truth.is_none() {
+        if self.truths[question].is_none() {
             card.heading = words::PREDICT.get(lang).into();
             card.aside(self.lesson.predictions[question].question.get(lang));
-            if let Some(given) = self.quoted(question, self.replies[question].given, lang) {
+            if let Some(given) = self.quoted(question, self.given(question), lang) {
                 card.text(&you_said(&given, lang), Ink::Text);
             }
         }
@@ -114,21 +127,21 @@ impl LessonPath {
 
     pub(super) fn answer_card(&self, card: &mut Card, question: usize, lang: Lang) {
         let prediction = &self.lesson.predictions[question];
-        let reply = self.replies[question];
         card.heading = words::RESULT.get(lang).into();
         card.cue.pointers.clone_from(&self.lesson.predictions[question].answer_pointers);
         card.aside(prediction.question.get(lang));
-        let Some(truth) = self.quoted(question, reply.truth, lang) else {
+        let Some(truth) = self.quoted(question, self.truths[question], lang) else {
             card.text(words::UNDECIDED.get(lang), Ink::Warn);
             return;
         };
         let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
-        match self.quoted(question, reply.given, lang) {
-            Some(given) => {
-                let text = describe_accuracy(reply, prediction, &given, &truth, lang);
-                card.verdict(reply.right, &text);
-            }
-            None => card.text(&truth, Ink::Strong),
+        if let Some(both) = self.given(question).zip(self.truths[question])
+            && let Some(given) = self.quoted(question, self.given(question), lang)
+        {
+            let text = describe_accuracy(prediction, both, &given, &truth, lang);
+            card.verdict(self.is_right(question), &text);
+        } else {
+            card.text(&truth, Ink::Strong);
         }
         card.text(prediction.because.get(lang), Ink::Voice);
     }

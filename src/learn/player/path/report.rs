@@ -6,12 +6,11 @@ use super::card::{Card, LessonInput, ReportFile};
 use super::{LessonPath, words};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::text::seconds;
-use crate::scenario::console::steps;
+use crate::scenario::lesson::goal::repaired_faults;
 use crate::support::files::shell_quote;
 use crate::support::report::counted;
 use engine::base::{Dur, Lang, tr};
 use engine::trace::MODEL;
-use engine::world::plan::Step;
 
 /// What a learner hands in. `slotscope lessons --replay` checks the commands again.
 #[derive(Debug, Serialize, Deserialize)]
@@ -68,21 +67,22 @@ impl ExamReport {
 
 impl LessonPath {
     fn report(&self) -> ExamReport {
-        let answer = self.best_answer();
-        let line = |step: &Step| format!("{} {}", timestamp(step.at), steps::line(&step.action));
-        let checked_at = answer.map_or(self.assignment.exercise.end, |answer| answer.checked_at);
+        let counted = self.counted_result.as_ref();
+        let checked_at = counted.map_or(self.assignment.exercise.end, |it| it.checked_at);
+        let lines = self.attempt.counted_check.iter().flat_map(|check| &check.commands.lines);
+        let (correct_predictions, predictions) = self.score();
         ExamReport {
             format: ExamReport::FORMAT,
-            lesson: self.name.clone(),
-            seed: self.seed,
+            lesson: self.attempt.lesson.clone(),
+            seed: self.seed(),
             model: MODEL,
             solved: self.has_passed(),
-            correct_predictions: self.replies.iter().filter(|reply| reply.right).count(),
-            predictions: self.replies.len(),
-            hints: self.hints(),
+            correct_predictions,
+            predictions,
+            hints: self.attempt.hints.len(),
             saw_solution: self.shows_solution(),
             checked_at: timestamp(checked_at),
-            commands: answer.iter().flat_map(|answer| &answer.steps).map(line).collect(),
+            commands: lines.map(|(at, line)| format!("{} {line}", timestamp(*at))).collect(),
         }
     }
 
@@ -95,22 +95,22 @@ impl LessonPath {
             &tr!(lang, "{headline} {circumstances}", "{headline}{circumstances}"),
             Ink::Voice,
         );
+        let repaired = repaired_faults(self.counted_result.as_ref().map_or(&[], |it| &it.results));
         for (i, fault) in self.assignment.faults.iter().enumerate() {
-            let is_repaired = self.best_answer().is_some_and(|it| it.repaired.contains(&i));
-            card.verdict(is_repaired, fault.cause.get(lang));
+            card.verdict(repaired.contains(&i), fault.cause.get(lang));
         }
         let lesson = if self.source.is_built_in() {
             self.lesson.order.to_string()
         } else {
             shell_quote(&self.source.shown).to_string()
         };
-        let command = ["slotscope", "play", &lesson, "--seed", &self.seed.to_string()].join(" ");
+        let command = ["slotscope", "play", &lesson, "--seed", &self.seed().to_string()].join(" ");
         let again = tr!(lang, "The same incident again: `{command}`", "重做这次事故：`{command}`");
         card.text(&again, Ink::Text);
         card.button(LessonInput::Enter, words::CONTINUE.get(lang));
         card.button(LessonInput::Save, words::SAVE_RESULT.get(lang));
         card.report = Some(ReportFile {
-            stem: format!("{}-seed-{}", self.name, self.seed),
+            stem: format!("{}-seed-{}", self.attempt.lesson, self.seed()),
             text: serde_json::to_string_pretty(&report).unwrap_or_default() + "\n",
         });
     }

@@ -34,7 +34,7 @@ pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
 impl LessonPath {
     /// Returns what to show now.
     pub fn card(&self, attempt: ExerciseAttempt<'_>, lang: Lang) -> Card {
-        let mut card = Card { progress: (self.index + 1, self.stops.len()), ..Card::default() };
+        let mut card = Card { progress: (self.index() + 1, self.stops.len()), ..Card::default() };
         if self.clock.is_playing() {
             card.button(LessonInput::Enter, words::SKIP_AHEAD.get(lang));
         }
@@ -66,7 +66,7 @@ impl LessonPath {
 
     fn add_navigation(&self, card: &mut Card, lang: Lang) {
         if card.buttons.is_empty() {
-            let label = if self.index + 1 < self.stops.len() {
+            let label = if self.index() + 1 < self.stops.len() {
                 words::CONTINUE
             } else if self.has_next {
                 words::NEXT_LESSON
@@ -83,15 +83,31 @@ impl LessonPath {
             );
             card.button(LessonInput::Core, &label);
         }
-        if self.index > 0 && self.stop() != Stop::Exercise {
+        if self.index() > 0 && self.stop() != Stop::Exercise {
             card.button(LessonInput::Back, words::BACK.get(lang));
+        }
+        match self.stop() {
+            Stop::Goal if self.takes_undo() => {
+                card.button(LessonInput::Undo, words::OTHER_ATTEMPT.get(lang));
+            }
+            Stop::Exercise if card.has_console && self.attempt.can_restore() => {
+                card.button(LessonInput::Undo, words::RESTORE.get(lang));
+            }
+            Stop::Summary if !self.has_passed() => {
+                card.button(LessonInput::Exercise, words::TO_EXERCISE.get(lang));
+            }
+            _ => {}
+        }
+        if self.attempt.is_resumed || matches!(self.stop(), Stop::Report | Stop::Summary) {
+            let label = if self.is_exam() { words::NEW_INCIDENT } else { words::RESTART };
+            card.button(LessonInput::Restart, label.get(lang));
         }
     }
 
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop
     /// before, because those of the next one might give it away.
     fn transition_card(&self, card: &mut Card, lang: Lang) {
-        match self.stops[self.index - 1].stop {
+        match self.stops[self.index() - 1].stop {
             Stop::Say(i) => {
                 card.aside(self.lesson.says[i].text.get(lang));
                 self.cue_text(card, i);
@@ -116,7 +132,7 @@ impl LessonPath {
         let Some(keys) = &self.lesson.keys else { return };
         card.heading = words::KEYS.get(lang).into();
         card.text(keys.text.get(lang), Ink::Voice);
-        let text = self.typed.clone();
+        let text = self.attempt.typed.clone();
         if !text.is_empty() {
             card.cue.pointers.push(Pointer::Key(text.clone()));
         }
@@ -142,8 +158,7 @@ impl LessonPath {
         if let Some(versions) = &self.lesson.versions {
             card.text(versions.get(lang), Ink::Text);
         }
-        let right = self.replies.iter().filter(|reply| reply.right).count();
-        let count = self.replies.len();
+        let (right, count) = self.score();
         let score = if self.has_passed() {
             tr!(
                 lang,
@@ -153,8 +168,9 @@ impl LessonPath {
         } else {
             tr!(
                 lang,
-                "Correct predictions: {right} of {count}. The exercise is not solved.",
-                "{count} 道预测题，答对 {right} 道。练习未完成。"
+                "Correct predictions: {right} of {count}. The lesson gets its ✓ once the exercise \
+                 is solved.",
+                "{count} 道预测题，答对 {right} 道。做完练习，这一课才会打上 ✓。"
             )
         };
         card.text(&score, Ink::Faint);

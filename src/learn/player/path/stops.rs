@@ -1,12 +1,16 @@
 //! The stops of a lesson, and their order.
 
+use serde::{Deserialize, Serialize};
+
 use crate::scenario::Lesson;
 use engine::base::Dur;
 
 /// A place at which the lesson waits for the learner. The numbers are indices of its texts,
 /// questions and bugs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub(crate) enum Stop {
+    #[default]
     Goal,
     Say(usize),
     Ask(usize),

@@ -44,6 +44,11 @@ localized! {
     GET_SOLUTION: "see the solution", "看答案";
     GIVE_UP: "go on unsolved", "跳过练习";
     START_OVER: "start over", "重新开始";
+    RESTORE: "bring your commands back", "恢复之前的命令";
+    RESTART: "start the lesson again", "重学这一课";
+    NEW_INCIDENT: "new incident", "换一次事故";
+    OTHER_ATTEMPT: "back to your last attempt", "回到上次的进度";
+    TO_EXERCISE: "go to the exercise", "去做练习";
     SAVE_RESULT: "save it to hand in", "保存以便提交";
     NEXT_LESSON: "next lesson", "下一课";
     ALL_LESSONS: "all lessons", "课程列表";

@@ -58,6 +58,8 @@ fn key_of(input: &LessonInput) -> &'static str {
         LessonInput::Back => "←",
         LessonInput::Exercise => "^E",
         LessonInput::Core => "^N",
+        LessonInput::Undo => "^Z",
+        LessonInput::Restart => "^R",
         LessonInput::Save => "^S",
         _ => "enter",
     }
@@ -72,7 +74,9 @@ fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     let mut keys = Vec::new();
     // Enter checks whenever the result may have changed.
     for button in player.card.buttons.iter().filter(|it| it.input != LessonInput::Check) {
-        keys.push(KeyHint { key: key_of(&button.input), label: button.label.clone() });
+        // The way back to the learner's work must not be dropped from a full row.
+        let place = if button.input == LessonInput::Undo { AFTER_ENTER } else { keys.len() };
+        keys.insert(place, KeyHint { key: key_of(&button.input), label: button.label.clone() });
     }
     if player.has_next_page()
         && let Some(enter) = keys.first_mut()

@@ -69,7 +69,7 @@ impl LessonPlayer {
     fn handle_shortcut(&mut self, action: Action, key: KeyEvent) {
         let is_exercise = self.path.stop() == Stop::Exercise;
         let is_question = matches!(self.current_stage(), Stage::Ask(_));
-        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
+        let offers = |input| self.card.buttons.iter().any(|button| button.input == input);
         match action {
             // The learner may be trying to move the cursor.
             Action::Back | Action::Forward if self.has_text_field() => {}
@@ -89,7 +89,9 @@ impl LessonPlayer {
             Action::ScrollDown if !self.has_long_reply() => self.enter(),
             Action::ScrollUp if !self.has_own_replies() => self.back(),
             Action::Exercise => self.press(LessonInput::Exercise),
-            Action::NextCoreLesson if offers_core => self.press(LessonInput::Core),
+            Action::NextCoreLesson if offers(LessonInput::Core) => self.press(LessonInput::Core),
+            Action::Review if offers(LessonInput::Restart) => self.press(LessonInput::Restart),
+            Action::Undo if self.path.takes_undo() => self.press(LessonInput::Undo),
             Action::Advice => self.press(LessonInput::Hint),
             Action::Save if self.card.report.is_some() => self.save_report(),
             _ if self.allows(action) => self.send_to_model(key),

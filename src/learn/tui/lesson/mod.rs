@@ -18,13 +18,14 @@ use std::sync::Arc;
 use ratatui::Frame;
 use ratatui::crossterm::event::{Event as TermEvent, KeyEventKind};
 
-use self::{panel::CardLayout, progress::Mark};
+use self::panel::CardLayout;
+use self::progress::{Keeper, Mark};
 use super::model::{Model, Msg, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
 use super::view::{help, sanitize, too_small, view};
 use crate::learn::player::path::{
-    Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop,
+    Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop, solution_lines,
 };
 use crate::scenario::lesson::goal::all_met;
 use crate::scenario::{Lesson, Scenario};
@@ -64,9 +65,6 @@ const KEY_REPEAT: Dur = Dur::ms(150);
 /// The width of the progress bar above the list of lessons.
 const BANNER_CELLS: usize = 16;
 
-/// A callback that saves progress for the named lesson. Errors are user-facing messages.
-pub type Keeper = Box<dyn Fn(&str, Mark) -> Result<(), Error> + Send + Sync>;
-
 /// The state of a lesson.
 pub struct LessonPlayer {
     pub model: Model,
@@ -75,11 +73,10 @@ pub struct LessonPlayer {
     pub size: (u16, u16),
     /// The visible page of a text that is too long for the panel.
     pub scroll: u16,
-    /// The callback that saves progress. If `None`, nothing is saved.
+    /// If `None`, nothing is saved.
     pub keeper: Option<Keeper>,
     /// The error message, if progress could not be saved.
     pub unkept: Option<String>,
-    name: String,
     path: LessonPath,
     card: Card,
     layout: CardLayout,
@@ -92,8 +89,6 @@ pub struct LessonPlayer {
     queued_input: VecDeque<TermEvent>,
     /// Time left until Enter counts. See [`LOCK_TIME`].
     locked_for: Dur,
-    /// The progress that was saved last.
-    saved_mark: Option<Mark>,
     quit: bool,
 }
 
@@ -122,7 +117,6 @@ impl LessonPlayer {
             scroll: 0,
             keeper: None,
             unkept: None,
-            name: scenario.name.clone(),
             path: LessonPath::new(scenario, seed)?,
             card: Card::default(),
             layout: CardLayout::default(),
@@ -131,11 +125,26 @@ impl LessonPlayer {
             motion: Motion::Due,
             queued_input: VecDeque::new(),
             locked_for: Dur::ZERO,
-            saved_mark: None,
             quit: false,
         };
         player.refresh();
         Some(player)
+    }
+
+    /// Goes on where the learner has left the lesson, and keeps the attempt from now on.
+    pub fn resume(&mut self, keeper: Keeper) {
+        self.path.open(&keeper.attempts());
+        self.keeper = Some(keeper);
+        self.restart_motion();
+        if self.path.attempt().is_resumed {
+            self.locked_for = LOCK_TIME;
+            self.model.note = Some(tr!(
+                self.lang,
+                "This is where you left off. Ctrl-R starts the lesson again.",
+                "已回到上次离开的地方。按 Ctrl-R 可以从头重学。"
+            ));
+        }
+        self.refresh();
     }
 
     pub fn mark(&self) -> Mark {
@@ -146,15 +155,19 @@ impl LessonPlayer {
         self.path.has_passed()
     }
 
+    /// Returns the console lines that solve the exercise.
+    pub fn solution(&self) -> Vec<String> {
+        let exercise = &self.path.assignment().exercise;
+        solution_lines(&exercise.solution, exercise.pause)
+    }
+
     /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
-        let mark = self.mark();
-        self.saved_mark = Some(mark);
-        self.unkept = self
-            .keeper
-            .as_ref()
-            .and_then(|keeper| keeper(&self.name, mark).err())
-            .map(|why| why.to_string_in(self.lang));
+        let now = self.attempt().now;
+        self.path.record(ExerciseAttempt { actions: self.model.timeline().actions(), now });
+        let Some(keeper) = &self.keeper else { return };
+        let kept = self.lang.scope(|| keeper.keep(&mut self.path));
+        self.unkept = kept.err().map(|why| why.to_string_in(self.lang));
     }
 
     /// Returns the time since the deployment was formed.
@@ -221,10 +234,16 @@ impl LessonPlayer {
             self.follow_clock();
             self.refresh();
         }
-        if is_input {
+        if is_input || self.rests_at_new_time() {
             self.refresh();
         }
         self.quit |= self.model.quit;
+    }
+
+    /// Returns whether the exercise has come to rest at a time that the attempt lacks.
+    fn rests_at_new_time(&self) -> bool {
+        let is_at_rest = !self.model.playing && !self.model.is_waiting();
+        self.card.has_console && is_at_rest && self.attempt().now != self.path.exercise_time()
     }
 
     /// Returns whether keys have to wait, because what they do depends on the model's time.
@@ -244,14 +263,16 @@ impl LessonPlayer {
     }
 
     fn attempt(&self) -> ExerciseAttempt<'_> {
-        ExerciseAttempt { actions: self.model.timeline().actions(), now: self.now() }
+        let is_on_its_way = matches!(self.motion, Motion::Due | Motion::Seeking);
+        let now = if is_on_its_way { self.path.clock().from } else { self.now() };
+        ExerciseAttempt { actions: self.model.timeline().actions(), now }
     }
 
     /// Passes an input to the path.
     fn press(&mut self, input: LessonInput) {
         let before = self.path.clock();
         let stays = matches!(input, LessonInput::Highlight(_) | LessonInput::Type(_));
-        let now = self.now();
+        let now = self.attempt().now;
         self.path.press(input, ExerciseAttempt { actions: self.model.timeline().actions(), now });
         if self.path.is_finished() {
             let next = self.path.next_lesson().map(ScreenRequest::Lesson);
@@ -292,16 +313,16 @@ impl LessonPlayer {
         self.motion = Motion::Due;
         let run = self.path.clock().run;
         let is_changed = !self.model.timeline().actions().is_empty();
-        if run == self.run && (!is_changed || matches!(run, LessonRun::Exercise(_))) {
+        let seed = self.path.seed();
+        if (run, seed) == (self.run, self.model.seed) && (!is_changed || run.is_exercise()) {
             return;
         }
         let (plan, end) = self.path.plan();
-        let mut model = lesson_model(plan, end, self.model.seed, self.model.theme, self.size);
+        let mut model = lesson_model(plan, end, seed, self.model.theme, self.size);
+        self.path.repeat_commands(model.branches_mut());
         model.lang = self.lang;
         model.lesson = Some(self.lesson.clone());
-        if run == LessonRun::Lesson {
-            model.source = Some(self.path.source().clone());
-        }
+        model.source = Some(self.path.source().clone());
         model.secrets = self.model.secrets.clone();
         model.is_still = self.model.is_still;
         model.history = std::mem::take(&mut self.model.history);
@@ -317,6 +338,9 @@ impl LessonPlayer {
     }
 
     fn follow_clock(&mut self) {
+        if self.model.navigation.request.take_if(|it| *it == ScreenRequest::Undo).is_some() {
+            self.press(LessonInput::Undo);
+        }
         if self.model.is_forming() {
             return;
         }
@@ -369,9 +393,8 @@ impl LessonPlayer {
 
     /// Saves the progress, and derives the card and the stage's cue from the path.
     fn refresh(&mut self) {
-        if self.current_stage() != Stage::Goal && self.saved_mark != Some(self.mark()) {
-            self.keep();
-        }
+        self.keep();
+        self.model.navigation.passes_on_undo = self.path.takes_undo();
         self.card = self.path.card(self.attempt(), self.lang);
         if let Some(why) = &self.unkept
             && matches!(self.current_stage(), Stage::Known(_) | Stage::Proof | Stage::Summary)

@@ -1,12 +1,13 @@
-//! The learner's progress file, with one line per lesson.
+//! The learner's progress file, with one line per lesson, and the file of attempts beside it.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::{collections::BTreeMap, io, time::Duration};
 
-use crate::learn::player::path::LessonPath;
-use crate::support::files::{lock_within, path_error, replace_file};
-use engine::base::Error;
+use crate::learn::player::path::{Attempts, LessonPath};
+use crate::scenario::library;
+use crate::support::files::{lock_within, path_error, replace_file, replace_without_sync};
+use engine::base::{Error, error};
 
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -20,11 +21,8 @@ pub struct Mark {
 
 impl Mark {
     pub(crate) fn of(path: &LessonPath) -> Mark {
-        Mark {
-            right: path.replies().iter().filter(|reply| reply.right).count(),
-            questions: path.replies().len(),
-            passed: path.has_passed(),
-        }
+        let (right, questions) = path.score();
+        Mark { right, questions, passed: path.has_passed() }
     }
 }
 
@@ -46,31 +44,93 @@ pub(crate) fn users_path() -> Option<PathBuf> {
     path(crate::support::platform::state_folder(), crate::support::platform::home_folder())
 }
 
-/// Returns the number of the first lesson that this user has not solved.
-pub(crate) fn lesson_to_continue() -> Option<u32> {
-    let Progress(marks) = users_path().map(|path| Progress::load(&path)).unwrap_or_default();
-    let is_open = |name: &String| !marks.get(name).is_some_and(|mark| mark.passed);
-    Some(crate::scenario::library::names_in("lessons").iter().position(is_open)? as u32 + 1)
-}
-
 /// How long to wait for another process to release the lock before writing the file anyway.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Keeps marks and attempts, given the path of the progress file if there is one.
+#[derive(Clone)]
+pub struct Keeper(pub Option<PathBuf>);
+
+impl Keeper {
+    pub(crate) fn progress(&self) -> Progress {
+        self.0.as_deref().map(Progress::load).unwrap_or_default()
+    }
+
+    pub(crate) fn attempts(&self) -> Attempts {
+        let text = self.0.as_deref().and_then(|path| read(&attempts_path(path)).ok());
+        Attempts::read(&text.unwrap_or_default())
+    }
+
+    /// Stores the mark and the attempt, if that has changed.
+    pub(crate) fn keep(&self, lesson: &mut LessonPath) -> Result<(), Error> {
+        if !lesson.has_unstored_changes() {
+            return Ok(());
+        }
+        let Some(path) = &self.0 else {
+            return Err(error!(
+                "neither XDG_STATE_HOME nor HOME is set",
+                "XDG_STATE_HOME 和 HOME 都没有设置"
+            ));
+        };
+        keep(path, &lesson.attempt().lesson, Mark::of(lesson))?;
+        let _alone = lock(&path.with_extension("lock"));
+        let file = attempts_path(path);
+        let text = lesson.add_to(Attempts::read(&read(&file)?));
+        // The file changes with each key, which must not wait for the disk.
+        replace_without_sync(&file, text.as_bytes())?;
+        lesson.mark_stored();
+        Ok(())
+    }
+
+    /// Returns the number of the built-in lesson that the learner has left last, or else of the
+    /// next one that is not solved.
+    pub fn lesson_to_continue(&self) -> Option<u32> {
+        let Progress(marks) = self.progress();
+        let is_solved = |name: &str| marks.get(name).is_some_and(|mark| mark.passed);
+        let lessons = library::names_in("lessons");
+        let mut first = 0;
+        if let Some(latest) = self.attempts().latest()
+            && let Some(index) = lessons.iter().position(|name| *name == latest.lesson)
+        {
+            let is_done = latest.has_reached_summary() && is_solved(&latest.lesson);
+            if !is_done && !latest.is_finished {
+                return Some(index as u32 + 1);
+            }
+            first = index + 1;
+        }
+        let mut order = (first..lessons.len()).chain(0..first);
+        order.find(|&index| !is_solved(&lessons[index])).map(|index| index as u32 + 1)
+    }
+}
+
+/// See [`Keeper::lesson_to_continue`].
+pub(crate) fn lesson_to_continue() -> Option<u32> {
+    Keeper(users_path()).lesson_to_continue()
+}
+
+fn attempts_path(progress: &Path) -> PathBuf {
+    progress.with_file_name("attempts")
+}
+
+/// A missing file is empty. An unreadable one is an error, so that it is not overwritten.
+fn read(path: &Path) -> Result<String, Error> {
+    match fs::read(path) {
+        Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+        Err(e) => Err(path_error(path, &e)),
+    }
+}
 
 /// Merges one lesson's progress into the file. Safe to call from several processes at once.
 ///
 /// # Errors
 /// Fails if the file cannot be read or written, in which case it is left unchanged.
 pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), Error> {
-    let fail = |e: io::Error| path_error(path, &e);
     if let Some(dir) = path.parent() {
-        fs::create_dir_all(dir).map_err(fail)?;
+        fs::create_dir_all(dir).map_err(|e| path_error(path, &e))?;
     }
     let _alone = lock(&path.with_extension("lock"));
-    // An unreadable file must not be overwritten.
-    let text = match fs::read(path) {
-        Err(e) if e.kind() == io::ErrorKind::NotFound => String::new(),
-        read => String::from_utf8_lossy(&read.map_err(fail)?).into_owned(),
-    };
+    let text = read(path)?;
     let mut all = Progress::read(&text);
     let before = all.clone();
     all.note(lesson, now);
@@ -80,17 +140,6 @@ pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), Error> {
     // Preserve unrecognised lines, which may have been written by a newer version.
     let others = text.lines().filter(|l| parse_line(l).is_none()).map(|l| format!("{l}\n"));
     replace_file(path, others.chain([all.text()]).collect::<String>().as_bytes())
-}
-
-/// Like [`keep`], for the result of [`users_path`].
-pub(crate) fn keep_at(path: Option<&Path>, lesson: &str, now: Mark) -> Result<(), Error> {
-    let nowhere = || {
-        engine::base::error!(
-            "neither XDG_STATE_HOME nor HOME is set",
-            "XDG_STATE_HOME 和 HOME 都没有设置"
-        )
-    };
-    keep(path.ok_or_else(nowhere)?, lesson, now)
 }
 
 /// Locks the file until the returned handle is dropped. Returns `None` if the file can't be opened
@@ -103,7 +152,7 @@ fn lock(path: &Path) -> Option<File> {
 impl Progress {
     /// Reads the file. A missing file counts as empty, and unrecognised lines are ignored.
     pub fn load(path: &Path) -> Progress {
-        Progress::read(&String::from_utf8_lossy(&fs::read(path).unwrap_or_default()))
+        Progress::read(&read(path).unwrap_or_default())
     }
 
     fn read(text: &str) -> Progress {

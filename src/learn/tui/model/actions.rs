@@ -143,6 +143,10 @@ impl Model {
 
     /// Rewinds to just before the user's last action.
     pub(super) fn undo(&mut self) {
+        if self.navigation.passes_on_undo {
+            self.navigation.request = Some(ScreenRequest::Undo);
+            return;
+        }
         let now = self.now();
         let Some((at, action)) = self.timeline().actions().iter().rfind(|(at, _)| *at <= now)
         else {

@@ -64,6 +64,8 @@ pub(crate) struct Navigation {
     pub offers: Offers,
     /// A pending request to the session, for example to open a lesson.
     pub request: Option<ScreenRequest>,
+    /// Whether undo is left to the lesson.
+    pub passes_on_undo: bool,
 }
 
 /// The state of the player.

@@ -42,8 +42,7 @@ function offers(next) {
   const { lesson, lessons } = view.info;
   const offer = (/** @type {string} */ word, /** @type {number} */ order) =>
     button(say(word, order), () => choose(lessons[order - 1]));
-  const restart = async () =>
-    (await startEngine()) && goTo({ ...currentLink(), t: 0, actions: [], lesson: true });
+  const restart = () => navigate(() => goTo({ ...currentLink(), t: 0, actions: [], lesson: true }));
   const all = [];
   if (view.frame.coach.isReplaying) return coachOffers();
   if (lesson) {

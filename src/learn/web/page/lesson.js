@@ -1,9 +1,22 @@
 "use strict";
 // Shows the cards of a lesson. The engine decides what comes next, and judges the answers.
 
-/** Starts the lesson of the open run. @param {Requests["teach"][0]} where */
+/** Opens the lesson of the open run. @param {Requests["teach"][0]} where */
 function teach(where) {
-  follow(ask({ do: "teach", ...where }));
+  follow(ask({ do: "teach", attempts: storedAttempts(), isSeedDrawn: view.isSeedDrawn, ...where }));
+}
+
+/** The program has the attempts in the terminal's files. Other pages keep their own. */
+const storedAttempts = () => (program ? undefined : (stored("slotscope.attempts") ?? ""));
+
+/** Stores the learner's attempt, and returns it. */
+function keepAttempt() {
+  // A command that is under way will have finished when the learner comes back.
+  const t = Math.floor(view.goal?.to ?? view.t);
+  const { attempt, attempts, hasPassed, unsaved } = ask({ do: "keep", t, attempts: storedAttempts() });
+  if (attempts) store("slotscope.attempts", attempts);
+  if (hasPassed && unsaved) note(say("unsaved", unsaved), true);
+  return attempt;
 }
 
 /**
@@ -23,7 +36,10 @@ function press(input) {
 function follow(move) {
   if (move.error) return note(move.error, true);
   if (move.hasPassed) markFinished(move.info.name);
-  if (move.isFinished) return move.next ? choose(move.next) : showList();
+  if (move.isFinished) {
+    remember();
+    return move.next ? choose(move.next) : showList();
+  }
   if (move.isNewRun) begin(move.info);
   else if (move.info.end === view.info.end) view.info = move.info;
   else setInfo(move.info);
@@ -36,9 +52,9 @@ function follow(move) {
     play(view.goal !== null);
     view.t = move.from;
   }
-  if (move.hasPassed && move.unsaved) note(say("unsaved", move.unsaved), true);
   seek(view.t);
   holdCard();
+  remember();
 }
 
 /** @param {Piece[]} pieces */

@@ -31,20 +31,19 @@ function library() {
 library.byLanguage = /** @type {LibraryEntry[][]} */ ([]);
 
 /** Opens a built-in scenario. @param {string} name */
-async function choose(name) {
-  listDialog.close();
-  if ((await startEngine()) && openRun({ name }) && view.info.lesson) teach({});
-}
+const choose = (name) => openScenario({ name });
 
 /** Opens the text of a scenario. @param {string} text @param {string} file */
-async function openText(text, file) {
+const openText = (text, file) => openScenario({ name: file.replace(/\.toml$/, ""), text });
+
+/** @param {Partial<Link>} place */
+function openScenario(place) {
   listDialog.close();
-  if (
-    (await startEngine()) &&
-    openRun({ name: file.replace(/\.toml$/, ""), text }) &&
-    view.info.lesson
-  )
-    teach({});
+  return navigate(() => {
+    if (!openRun(place)) return false;
+    if (view.info.lesson) teach({});
+    return true;
+  });
 }
 
 /** @param {LibraryEntry} entry */
@@ -117,7 +116,7 @@ async function receive(data) {
   const file = data?.files[0];
   const text = file ? await file.text() : (data?.getData("text") ?? "");
   const link = /^\S+#(\S*(run|src)=\S+)$/.exec(text.trim());
-  if (link) visit(link[1]);
+  if (link) navigate(() => visit(link[1]));
   else if (file || /^\s*(title\s*=|\[)/m.test(text)) openText(text, file?.name ?? "scenario");
   else pasteLines(text);
 }

@@ -89,7 +89,7 @@ function currentLink() {
     opened: sweep.length && !compared ? (place ?? 0) + 1 : undefined,
     lesson,
     stop: lesson ? view.frame.card?.progress[0] : undefined,
-    dial: blockOf("dial")?.chosen,
+    dial: lesson ? blockOf("dial")?.chosen : undefined,
     exercise,
   };
 }
@@ -121,8 +121,11 @@ function isRecorded(place) {
   return isHome(place) && !(needsEngine && (view.canRun || place.actions.length));
 }
 
-/** Opens a link. On an error, shows a message and returns false. @param {Link} place */
-async function goTo(place) {
+/**
+ * Opens a link. On an error, shows a message and returns false.
+ * @param {Link} place @param {Attempt} [attempt] What this tab has shown at that address.
+ */
+async function goTo(place, attempt) {
   if (place.broken) {
     note(say("brokenLink"), true);
     return false;
@@ -133,14 +136,19 @@ async function goTo(place) {
   if (view.info.compared) openCompared(place.opened === 2 ? 1 : 0);
   const { t, stop, dial, picture, exercise, actions } = place;
   const isLesson = view.live && view.info.lesson !== null && !place.sweep.length;
-  if (isLesson && exercise) teach({ exercise });
-  else if (isLesson && !actions.length && (place.lesson || !t)) {
+  if (isLesson && attempt) teach({ attempt });
+  else if (isLesson && exercise) {
+    teach({ exercise });
+    if (actions.length && String(actions) !== String(view.info.actions)) {
+      press("exercise");
+      repeatActions(actions);
+    }
+  } else if (isLesson && !actions.length && (place.lesson || !t)) {
     teach({ t, stop, picture });
     const shown = blockOf("dial");
     if (dial != null && shown?.values[dial] && dial !== shown.chosen) press({ turn: dial });
     return true;
-  }
-  repeatActions(actions);
+  } else repeatActions(actions);
   if (isComparison(place)) {
     followComparison(place);
     play(false);
@@ -150,15 +158,52 @@ async function goTo(place) {
     node: view.info.nodes.indexOf(place.node),
     figure: view.info.figures.find(([name]) => name === place.figure)?.[0] ?? "failover",
   });
-  if (t || !exercise) seek(t);
+  const followsLesson = view.info.teaches && (attempt || !t || !isFree());
+  seek(followsLesson ? view.t : t);
   return true;
 }
 
-/** Opens the link in an address. A recording can only show its own moments. @param {string} hash */
-async function visit(hash) {
+/**
+ * Opens the link in an address. A recording can only show its own moments.
+ * @param {string} hash @param {Attempt} [attempt]
+ */
+async function visit(hash, attempt) {
   const place = await fromLink(hash);
   const isEnough = view.live || (recording && isRecorded(place));
-  return (isEnough || (await startEngine())) && goTo(place);
+  return (isEnough || (await startEngine())) && goTo(place, attempt);
+}
+
+/** Counts the changes of the browser's history entry. While it is changing, it is not written. */
+const entry = { number: 0, isChanging: false };
+
+/** @param {() => boolean | Promise<boolean>} open */
+async function changeEntry(open) {
+  entry.number++;
+  entry.isChanging = true;
+  const isOpen = await open();
+  entry.isChanging = false;
+  return isOpen;
+}
+
+/**
+ * Opens another run, so that the browser's Back returns to this one.
+ * @param {() => boolean | Promise<boolean>} open
+ */
+async function navigate(open) {
+  if (!(await startEngine())) return;
+  await remember();
+  if (!(await changeEntry(open))) return;
+  writeHistory("pushState", null, location.href);
+  await remember();
+}
+
+/** @param {"pushState" | "replaceState"} how @param {object | null} state @param {string} href */
+function writeHistory(how, state, href) {
+  try {
+    history[how](state, "", href);
+  } catch {
+    // some pages that embed this one do not allow it
+  }
 }
 
 /** Leaves out what comes from the program's scenario file, so that a reload shows its edits. */
@@ -169,14 +214,14 @@ function linkToRemember() {
   return { ...link, name: undefined, text: undefined, seed: hasOwnSeed ? link.seed : undefined };
 }
 
-/** Updates the address, so that reloading the page shows the same moment, and returns it. */
+/** Updates the address and the attempt, so that a reload shows the same moment. Returns the address. */
 async function remember() {
+  if (entry.isChanging) return location.href;
+  const { number } = entry;
+  const state = view.info.teaches ? { attempt: keepAttempt() } : null;
   const { href } = new URL(await toLink(linkToRemember()), location.href);
-  try {
-    if (href !== location.href) history.replaceState(null, "", href);
-  } catch {
-    // some pages that embed this one do not allow it
-  }
+  const isNew = href !== location.href || JSON.stringify(state) !== JSON.stringify(history.state);
+  if (isNew && number === entry.number) writeHistory("replaceState", state, href);
   return href;
 }
 
@@ -241,14 +286,18 @@ function tick(now) {
 
 const changesAtRest = () => (!view.comparison && view.frame.isUnfinished) || repeatsHeartbeat();
 
-/** Browsers limit how often the address may change. */
+/** Browsers limit how often the address may change, so only an action is remembered at once. */
 function rememberSoon() {
+  const actions = String(view.info.actions);
+  if (view.live && actions !== rememberSoon.actions) remember();
+  rememberSoon.actions = actions;
   rememberSoon.timer ||= setTimeout(() => {
     rememberSoon.timer = 0;
     if (view.live && view.formed) remember();
-  }, 1000);
+  }, 400);
 }
 rememberSoon.timer = 0;
+rememberSoon.actions = "";
 
 function draw() {
   view.isDrawn = true;
@@ -309,6 +358,7 @@ new ResizeObserver(redraw).observe($("stage"));
     lang = home.info.lang === "zh" ? 1 : 0;
     translate();
   }
+  const attempt = history.state?.attempt;
   const place = await fromLink(location.hash);
   // The first frame needs no engine, and neither does a recording.
   const isShown = isRecorded(place) && (recording !== null || !place.t);
@@ -326,7 +376,7 @@ new ResizeObserver(redraw).observe($("stage"));
         !matchMedia("(prefers-reduced-motion: reduce)").matches
       )
         play(true);
-    } else if (!view.info?.teaches && !(await goTo(place))) {
+    } else if (!view.info?.teaches && !(await changeEntry(() => goTo(place, attempt)))) {
       // Show the error above a run that works.
       const why = inside($("note"), "span").textContent ?? "";
       await visit("");
@@ -335,6 +385,9 @@ new ResizeObserver(redraw).observe($("stage"));
   }
   if (options.has("list")) await showMatches(options.get("list") ?? "");
   if (!view.live) $("wait").hidden = true;
-  addEventListener("hashchange", () => location.hash && visit(location.hash));
+  addEventListener("popstate", ({ state }) => {
+    listDialog.close();
+    if (location.hash) changeEntry(() => visit(location.hash, state?.attempt));
+  });
   document.body.dataset.ready = "yes";
 })();

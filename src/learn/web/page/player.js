@@ -67,6 +67,8 @@ const view = {
   sweep: /** @type {string[]} */ ([]),
   /** The time and the line at which the reader has picked a change of the review. */
   review: /** @type {[Micros, string] | null} */ (null),
+  /** Whether nobody has chosen the seed of the exam, so that an unfinished one may go on. */
+  isSeedDrawn: false,
   /** The names of the lessons that the reader has finished. */
   finished: /** @type {string[]} */ ([]),
   isDrawn: false,
@@ -127,7 +129,7 @@ function setInfo(info) {
 }
 
 /** Opens a run. On an error, shows a message and returns false. @param {Partial<Link>} place */
-function openRun(place) {
+function openRun(place, isSeedDrawn = false) {
   // Only the program remembers which settings of its scenario were changed.
   const isExported = !program && place.text != null && place.text === home.text;
   const info = ask({
@@ -145,11 +147,11 @@ function openRun(place) {
   }
   // An exam gets a new incident, unless its link names one. An exported page keeps its seed.
   if (info.drawsIncident && place.seed == null && !recording)
-    return openRun({ ...place, seed: 1000 + Math.floor(Math.random() * 9000) });
+    return openRun({ ...place, seed: 1000 + Math.floor(Math.random() * 9000) }, true);
   note(info.warning ?? "", !!info.warning);
   // The engine has replaced any passwords. A recording has none.
   const { text, set = [], sweep = [] } = info.link ?? place;
-  Object.assign(view, { text: text ?? undefined, set, sweep, review: null });
+  Object.assign(view, { text: text ?? undefined, set, sweep, review: null, isSeedDrawn });
   begin(info);
   return true;
 }
@@ -459,10 +461,11 @@ function repeatActions(actions) {
 
 /** Goes back to before the last action, in the branch that does not have it. */
 function undo() {
+  if (view.info.teaches) return press("undo");
   closeComparison();
   const { actions, branches, current } = view.info;
   const last = actions.at(-1);
-  if (!last || !isFree()) return;
+  if (!last) return;
   const { parted, parent } = branches[current];
   // Commands that only read do not start a branch.
   if (parted != null && last[0] - parted < 10) switchBranch(parent ?? 0);

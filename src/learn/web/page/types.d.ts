@@ -31,7 +31,10 @@ interface Requests {
   seeBoth: [{ t: Micros; room: FigureRoom | null }, Comparison];
   openCompared: [{ place: number; t: Micros }, Info];
   save: [{}, { text: string; file: string; error?: string }];
-  teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
+  /** `attempts` is the text of the stored attempts. The program uses its own. */
+  teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean; attempt?: Attempt; attempts?: string; isSeedDrawn?: boolean }, Move];
+  /** `unsaved` says why the program could not save the progress. */
+  keep: [{ t: Micros; attempts?: string }, { attempt: Attempt; attempts?: string; hasPassed: boolean; unsaved?: string }];
   press: [{ input: Input | null; t: Micros }, Move];
   digest: [{}, { digest: string; events: number; ok: boolean }];
 }
@@ -324,8 +327,11 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 
 // ---- lessons, which src/learn/player/path/card.rs documents ------------------------------------------
 
+/** What the learner has done in a lesson. Only the engine looks inside. */
+type Attempt = object;
+
 type Input =
-  | "enter" | "back" | "skip" | "check" | "hint" | "exercise" | "core" | "save"
+  | "enter" | "back" | "skip" | "check" | "hint" | "exercise" | "core" | "save" | "undo" | "restart"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {
@@ -365,8 +371,6 @@ interface Move {
   isFinished: boolean;
   /** The name of the next lesson. */
   next: string | null;
-  /** Why the program could not save the progress. */
-  unsaved?: string;
   error?: string;
 }
 
