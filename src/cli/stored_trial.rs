@@ -8,12 +8,10 @@ use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::provenance::MODEL;
 use crate::lab::report::{experiment::Results, study::Study, terminal::suggested_trial};
 use crate::lab::{earlier_rules, remaining::RESAMPLES, restored, store};
-use crate::scenario::console::scenario_text::with_key;
-use crate::scenario::vary::{Setting, run_length, varied_text};
-use crate::scenario::{self, Directives, Scenario, Source};
+use crate::scenario::vary::{Setting, varied_text};
+use crate::scenario::{Directives, Scenario};
 use crate::support::files::path_error;
 use engine::base::{Error, error, text, tr};
-use engine::check::recovery::RunLength;
 
 /// Loads the trial that the report suggests. The `chosen` settings replace its own, and
 /// `scenario=NAME` among them chooses the file. The source has all other settings in its text.
@@ -44,7 +42,9 @@ pub(super) fn load(
         setting.key = "version".into();
     }
     source = source.varied(&own, directives)?;
-    source.text = with_key(&self_contained(&source, directives)?, "seed", &seed.to_string());
+    source.text = source.self_contained(directives)?;
+    let seed = Setting { key: "seed".into(), value: seed.to_string() };
+    source.text = varied_text(&source, &[seed], directives)?;
     source.shown = dir.display().to_string();
 
     let chosen = Vec::from_iter(chosen.iter().filter(|it| it.key != SCENARIO).cloned());
@@ -72,17 +72,4 @@ fn chosen_file(grid: &Grid, chosen: &[Setting]) -> Result<Option<usize>, Error> 
         error!("the experiment has no scenario `{value}`", "实验中没有场景 `{value}`")
             .with_help(text!("it has {all}", "它的场景有 {all}"))
     })
-}
-
-/// Returns the text of a scenario with the settings of its configuration files in their place.
-fn self_contained(source: &Source, directives: Directives) -> Result<String, Error> {
-    if scenario::named(source)?.is_empty() {
-        return Ok(source.text.clone());
-    }
-    let text = scenario::write(&Scenario::read(source, directives)?)?;
-    if run_length(&source.text, &[]) == RunLength::Fixed {
-        return Ok(text);
-    }
-    let no_end = Setting { key: "end".into(), value: scenario::vary::OFF.into() };
-    varied_text(&source.with_text(text), &[no_end], directives)
 }

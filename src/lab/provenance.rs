@@ -255,7 +255,7 @@ mod tests {
             trials: 10,
             precision: None,
         };
-        let file = Named { name: "a.conf".into(), place: 0..0, text: conf.into() };
+        let file = Named { name: "a.conf".into(), text: conf.into() };
         Provenance::from(identity).simulated().with_files(&[file])
     }
 

@@ -58,6 +58,16 @@ impl Source {
         self
     }
 
+    /// Returns whether a text is this scenario, apart from the nodes that the user may have added.
+    pub(crate) fn differs_only_in_nodes(&self, text: &str) -> bool {
+        let without_nodes = |text: &str| {
+            let mut file: toml::Table = text.parse().ok()?;
+            file.remove("node");
+            Some(file)
+        };
+        without_nodes(text).is_some_and(|file| Some(file) == without_nodes(&self.text))
+    }
+
     /// Returns the source of an edited text, which has no new secrets.
     pub(crate) fn with_text(&self, text: String) -> Source {
         Source {

@@ -35,9 +35,9 @@
 //! assert!(mistakes.to_string().contains("did you mean `masters`"));
 //! ```
 
-mod amend;
 pub(crate) mod console;
 mod diagnostics;
+pub(crate) mod document;
 pub(crate) mod draft;
 pub(crate) mod faults;
 pub(crate) mod file;
@@ -52,6 +52,7 @@ pub(crate) mod mixes;
 pub(crate) mod named;
 pub(crate) mod read;
 pub(crate) mod real;
+pub(crate) mod save;
 pub(crate) mod schema;
 mod secrets;
 pub(crate) mod spread;
@@ -72,7 +73,6 @@ use engine::check::{self, Outcome, Script};
 use engine::trace::{Level, MODEL};
 use engine::world::plan::Plan;
 
-pub(crate) use amend::{CaptionMark, Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
 pub(crate) use file::MAX_BYTES;
 pub use file::{Source, source};
@@ -90,7 +90,7 @@ pub(crate) use secrets::{Secrets, is_stand_in};
 #[cfg(feature = "lab")]
 pub(crate) use write::have_same_plan;
 pub use write::write;
-pub(crate) use write::{action_text, command_line, signed, step_text};
+pub(crate) use write::{action_step_text, command_line, signed, step_text};
 
 /// The sentinels' name for the master, unless the scenario sets it.
 const DEFAULT_MASTER_NAME: &str = "mymaster";

@@ -1,8 +1,6 @@
 //! The files that a scenario refers to. These files and the scenario's text together determine a
 //! run.
 
-use std::ops::Range;
-
 use serde_spanned::Spanned;
 
 use super::{Diagnostics, MAX_BYTES, MAX_SESSION_BYTES, Source, read::read, read_text, source};
@@ -13,14 +11,11 @@ use engine::params::follow_includes;
 pub struct Named {
     /// The name as written in the scenario.
     pub name: String,
-    /// Byte range of the name in the scenario, including quotes.
-    pub place: Range<usize>,
     /// The file's contents, with `include` directives expanded.
     pub text: String,
 }
 
-/// Reads the redis.conf files, sentinel.conf files and recorded sessions that a scenario refers to,
-/// in order of appearance.
+/// Reads the redis.conf files, sentinel.conf files and recorded sessions that a scenario refers to.
 ///
 /// # Errors
 /// Fails if any of them cannot be read.
@@ -32,9 +27,8 @@ pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
         let text = read_text(&path, MAX_SESSION_BYTES)
             .map_err(|wrong| Diagnostics::whole_file(&path.display().to_string(), wrong, None))?;
         let text = scenario.secrets.in_session(&text.text);
-        all.push(Named { place: name.span(), name: name.into_inner(), text });
+        all.push(Named { name: name.into_inner(), text });
     }
-    all.sort_by_key(|file| file.place.start);
     Ok(all)
 }
 
@@ -53,7 +47,7 @@ pub(super) fn conf_files(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostic
         let whole =
             follow_includes(&path, own_text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text));
         let text = scenario.secrets.in_conf(&whole.text);
-        all.push(Named { place: name.span(), name: name.into_inner(), text });
+        all.push(Named { name: name.into_inner(), text });
     }
     Ok(all)
 }
@@ -66,7 +60,7 @@ mod tests {
 
     /// Exercises every table that accepts `conf-files`.
     #[test]
-    fn finds_the_positions_of_file_names() {
+    fn reads_the_files_of_each_table() {
         let dir = tempfile::tempdir().expect("a folder");
         for name in ["a b.conf", "s.conf", "c.conf"] {
             std::fs::write(dir.path().join(name), format!("# {name}\n")).expect("written");
@@ -77,7 +71,7 @@ mod tests {
             for n in &all {
                 assert_eq!(n.text, format!("# {}\n", n.name));
             }
-            all.into_iter().map(|n| text[n.place].to_string()).collect::<Vec<_>>()
+            all.into_iter().map(|n| n.name).collect::<Vec<_>>()
         };
         let both = r#"
 [sentinel]
@@ -87,11 +81,8 @@ conf-files = [
   "a\u0020b.conf",
 ]
 "#;
-        assert_eq!(found(both), ["'s.conf'", "\"a\\u0020b.conf\""]);
-        assert_eq!(
-            found("cluster.conf-files = [\"c.conf\", \"c.conf\"]"),
-            ["\"c.conf\"", "\"c.conf\""]
-        );
+        assert_eq!(found(both), ["a b.conf", "s.conf"]);
+        assert_eq!(found("cluster.conf-files = [\"c.conf\", \"c.conf\"]"), ["c.conf", "c.conf"]);
         assert_eq!(found("[cluster]\nmasters = 3"), [""; 0]);
         let absent = Source {
             text: "cluster.conf-files = [\"x.conf\"]".into(),

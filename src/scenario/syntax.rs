@@ -8,6 +8,7 @@ use engine::redis_output::paste::{Kind, kind};
 
 /// A kind of file that people mistake for a scenario.
 enum ForeignFile {
+    Binary,
     Compose,
     Json,
     Yaml,
@@ -16,6 +17,9 @@ enum ForeignFile {
 
 impl ForeignFile {
     fn of(text: &str) -> Option<ForeignFile> {
+        if text.contains('\0') {
+            return Some(ForeignFile::Binary);
+        }
         if text.lines().any(is_toml) {
             return None;
         }
@@ -52,6 +56,13 @@ pub(super) fn wrong_kind_of_file(path: &str, text: &str) -> Option<Problem> {
         "场景是 TOML 文件，可以用 `slotscope new` 生成"
     );
     let (what, help) = match file {
+        ForeignFile::Binary => {
+            let message = tr!(
+                "this is not a scenario; scenarios are text files in UTF-8",
+                "这不是场景，场景是 UTF-8 编码的文本文件"
+            );
+            return Some(Problem::new(0..0, message, None));
+        }
         ForeignFile::Compose => (tr!("a compose file", "一个 compose 文件"), convert),
         ForeignFile::Json => (tr!("JSON", "一个 JSON 文件"), create),
         ForeignFile::Yaml => (tr!("YAML", "一个 YAML 文件"), create),

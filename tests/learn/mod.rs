@@ -2,5 +2,6 @@
 
 pub(crate) mod lessons;
 mod play;
+mod saving;
 mod sweep;
 pub(crate) mod tui;

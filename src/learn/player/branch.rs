@@ -130,7 +130,22 @@ impl Branch {
 
     /// Continues with a plan that has additional late nodes.
     pub fn add_nodes(&mut self, plan: &Arc<Plan>) {
-        self.timelines = BranchTimelines::new(self.current_timeline().with_plan(Arc::clone(plan)));
+        let old = self.current_timeline();
+        let mut timeline = old.with_plan(Arc::clone(plan));
+        // A scenario's cut from all others now includes the new nodes, so a `heal` must as well.
+        let is_heal = |action: &Action| matches!(action, Action::Heal { to, .. } if !to.is_empty());
+        for (at, mut action) in old.actions().iter().skip_while(|(_, it)| !is_heal(it)).cloned() {
+            if let Action::Heal { to, .. } = &mut action
+                && !to.is_empty()
+            {
+                let nodes = plan.nodes.iter().map(|node| &node.name);
+                *to = nodes.chain(plan.clients.iter().map(|it| &it.name)).cloned().collect();
+            }
+            timeline.seek(SimTime(at.0 - 1));
+            timeline.act(action);
+        }
+        timeline.seek(old.now());
+        self.timelines = BranchTimelines::new(timeline);
         self.roles.resize(plan.nodes.len(), Role::Unknown);
         self.restart_accounts();
     }

@@ -15,7 +15,7 @@
 //! - `landmarks` are the events that matter most, and `moments` the times that Enter goes to.
 //! - `outline` says how a scenario has been changed, `narration` shows its lines and questions, and
 //!   `run_bar` the whole run.
-//! - `path` leads through a lesson, stop by stop.
+//! - `path` leads through a lesson, stop by stop, and `saving` turns a run into a scenario.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
 //!
 //! This module may use worlds and scenarios, but never a screen, a keyboard or a browser.
@@ -41,6 +41,7 @@ pub(crate) mod prompt;
 pub(crate) mod protection;
 mod reshard_questions;
 pub(crate) mod run_bar;
+pub(crate) mod saving;
 pub(crate) mod search;
 mod server_log;
 mod service_cache;

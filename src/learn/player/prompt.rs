@@ -5,9 +5,9 @@ use super::coach::Coach;
 use super::connection::{PromptConnection, addressee, running_node};
 use super::reshard_questions::ReshardQuestions;
 use super::typed_commands::{TypedCommand, no_output};
-use super::{adviser, server_log, slot_lookup};
+use super::{adviser, saving, server_log, slot_lookup};
 use crate::scenario::console::checks::{self, CheckedActions};
-use crate::scenario::console::{self, Request, files, launch, shell, steps};
+use crate::scenario::console::{self, Request, files, launch, shell};
 use crate::scenario::console::{prefix::without_prefix, shell_line::ShellLine};
 use crate::scenario::{Scenario, Secrets, Source};
 use engine::base::{Error, Id, Lang, Localized, SimTime, localized, tr};
@@ -310,11 +310,7 @@ impl Prompt<'_> {
                 tr!(self.lang, "You have not changed this run yet.", "你还没有改变这次运行。");
             return vec![none];
         }
-        let mut text = String::new();
-        for (at, action) in branch.actions() {
-            text += &steps::toml(&self.world().plan, at.since(branch.formed_at()), action);
-        }
-        text.trim().lines().map(String::from).collect()
+        saving::steps_text(branch.current_timeline()).trim().lines().map(String::from).collect()
     }
 }
 

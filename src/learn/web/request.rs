@@ -4,12 +4,11 @@ use serde_json::{Value, json};
 
 use super::frame::ViewOptions;
 use super::{Session, misuse};
-use crate::learn::player::{coach::Coach, speed::Speed};
-use crate::scenario::console::save::{Run, text_of};
-use crate::scenario::{self, console};
+use crate::learn::player::{coach::Coach, saving, speed::Speed};
+use crate::scenario::console;
 use engine::base::{Dur, Error, SimTime};
 use engine::trace::Level;
-use engine::world::plan::Action;
+use engine::world::time_travel::Timeline;
 
 /// The number of events that a request for work simulates, unless it names one.
 const DEFAULT_EVENTS: u64 = 10_000;
@@ -144,34 +143,16 @@ impl Session {
         Ok(json!({"formed": branch.is_formed(), "known": known, "done": done, "end": self.end.0}))
     }
 
+    /// Returns the run that the page shows.
+    pub fn timeline(&self) -> &Timeline {
+        self.branch().current_timeline()
+    }
+
     /// Serialises the current branch as a scenario file.
     fn save(&self) -> Result<Value, Error> {
-        let branch = self.branch();
-        let mut actions: Vec<(Dur, Action)> = branch
-            .actions()
-            .iter()
-            .map(|(at, a)| (at.since(branch.formed_at()), a.clone()))
-            .collect();
-        actions.sort_by_key(|(at, _)| *at);
-        let run = Run {
-            source: &self.scenario.source,
-            named: &[],
-            seed: self.seed,
-            actions: &actions,
-            end: self.end,
-        };
-        // Inline any files that the scenario refers to, because they are not saved with it.
-        let has_files = scenario::named(&self.scenario.source).is_ok_and(|files| !files.is_empty());
-        let whole = if has_files { scenario::write(&self.scenario).ok() } else { None };
-        let text = whole.unwrap_or_else(|| self.scenario.source.text.clone());
-        let text = text_of(
-            &run,
-            &text,
-            &self.scenario.source.dir,
-            scenario::Directives::Known,
-            self.lang,
-        )?;
-        Ok(json!({"text": text, "file": format!("{}.toml", self.scenario.source.name)}))
+        let source = &self.scenario.source;
+        let run = saving::run_to_save(source, self.timeline(), self.end, self.is_blind())?;
+        Ok(json!({"text": run.into_text()?, "file": format!("{}.toml", source.name)}))
     }
 
     /// Runs the scenario as the command line would. Returns the digest, the number of events, and

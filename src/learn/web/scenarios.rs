@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 
 use crate::learn::player::search::{Keywords, search};
 use crate::learn::player::words;
-use crate::scenario::console::steps;
 use crate::scenario::lesson::course;
-use crate::scenario::vary::Setting;
+use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Scenario, Source};
 use engine::base::Error;
 use engine::base::{Lang, tr};
@@ -29,7 +28,8 @@ pub fn source(request: &Value) -> Result<Source, Error> {
         }
     };
     if let Some(model) = request["model"].as_u64() {
-        source.text = steps::with_key(&source.text, "model", &model.to_string());
+        let model = Setting { key: "model".into(), value: model.to_string() };
+        source.text = varied_text(&source, &[model], scenario::Directives::Known)?;
     }
     let set = settings(&request["set"])?;
     if !set.is_empty() {

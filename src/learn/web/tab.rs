@@ -86,12 +86,11 @@ impl Tab {
         Ok(first)
     }
 
-    /// The page knows only the text of the named scenario, and not where its files are. Nodes that
-    /// the reader adds make that text longer.
+    /// The page knows only the text of the named scenario, and not where its files are.
     fn source(&self, request: &Value) -> Result<Source, Error> {
         let source = source(request)?;
         match (&self.named, request["text"].as_str()) {
-            (Some(named), Some(text)) if text.starts_with(named.text.trim_end()) => {
+            (Some(named), Some(text)) if named.differs_only_in_nodes(text) => {
                 let mut own = named.with_text(named.secrets.in_scenario(&source.text));
                 own.settings.extend(source.settings);
                 Ok(own)

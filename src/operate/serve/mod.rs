@@ -53,7 +53,7 @@ use self::notes::Notes;
 use self::outage::OutageSkipper;
 use self::record::{OUTSIDE, Record};
 use self::{clock::Clock, programs::Programs, steps::PendingStep};
-use crate::scenario::console::save::with_outside_client;
+use crate::scenario::save::with_outside_client;
 use crate::scenario::{Directives, Scenario, Source};
 use engine::base::Address;
 use engine::base::{Error, Id as _, Lang, SimTime, error, text};
@@ -336,7 +336,7 @@ fn with_outside(mut plan: Plan) -> Plan {
 /// saved session is read. The plan alone does not tell which faults were written like that.
 fn extend_network_faults(plan: &mut Plan, source: &Source) {
     let Some(outside) = plan.clients.last() else { return };
-    let text = with_outside_client(&source.text, &outside.name, None);
+    let Ok(text) = with_outside_client(&source.text, &outside.name, None) else { return };
     let Ok(saved) = Scenario::read(&source.with_text(text), Directives::Known) else { return };
     for (step, saved) in plan.steps.iter_mut().zip(&saved.plan.steps) {
         if step.at == saved.at && record::is_network_fault(&step.action) {

@@ -8,7 +8,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use toml::{Table, Value};
 
-use crate::scenario::{self, Scenario, Source};
+use crate::scenario::vary::edit::{self, KeyEdit};
+use crate::scenario::{self, Scenario, Source, document::Document};
 use crate::support::platform::check_address;
 use engine::base::{Error, error, text, tr};
 use engine::world::plan::NodeSpec;
@@ -53,9 +54,9 @@ pub(crate) fn move_to(scenario: Scenario, first: u16) -> Result<(Source, Vec<Str
         0 => find_free(nodes.len() + server_count(nodes), &distinct_ips(nodes))?,
         port => port,
     };
-    let mut file: Table = source.text.parse().map_err(|e| Error::new(format!("{e}")))?;
-    let notes = set_ports(&mut file, nodes, first).map_err(|error| error.at(&source.shown))?;
-    source.text = toml::to_string(&file).map_err(|e| Error::new(e.to_string()))?;
+    let mut document = Document::parse(&source.text)?;
+    let notes = set_ports(&mut document.file, nodes, first).map_err(|it| it.at(&source.shown))?;
+    source.text = document.into_text();
     if scenario::library::has(&source.shown) {
         // The text is not the built-in one any more.
         source.shown.clone_from(&source.name);
@@ -92,7 +93,8 @@ fn set_ports(file: &mut Table, nodes: &[NodeSpec], first: u16) -> Result<Vec<Str
     }
     if is_moved_by_node {
         for (node, port) in nodes.iter().zip(i64::from(first)..) {
-            set_node_port(file, &node.name, port);
+            let edit = KeyEdit { key: "port", value: Some(&port.into()) };
+            edit::set(file, &["node", &node.name, "config"], edit)?;
         }
     }
     Ok(notes)
@@ -125,22 +127,6 @@ fn cannot_move(key: &str) -> Error {
 fn announces_ports(nodes: &[NodeSpec]) -> bool {
     let mut ports = nodes.iter().filter_map(|node| node.conf.value("cluster-announce-port"));
     ports.any(|port| port != "0")
-}
-
-/// Sets the directive `port` in the `[[node]]` with this name, which is added if it is missing.
-fn set_node_port(file: &mut Table, name: &str, port: i64) {
-    let entries = file.entry("node").or_insert_with(|| Value::Array(Vec::new()));
-    let Value::Array(entries) = entries else { return };
-    let is_named = |entry: &Value| entry.get("name").and_then(Value::as_str) == Some(name);
-    if !entries.iter().any(is_named) {
-        entries.push(Table::from_iter([("name".to_string(), Value::from(name))]).into());
-    }
-    let Some(Value::Table(entry)) = entries.iter_mut().find(|entry| is_named(entry)) else {
-        return;
-    };
-    if let Value::Table(config) = entry.entry("config").or_insert_with(|| Table::new().into()) {
-        config.insert("port".into(), port.into());
-    }
 }
 
 fn distinct_ips(nodes: &[NodeSpec]) -> Vec<IpAddr> {

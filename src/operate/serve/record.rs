@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use crate::scenario::console::save::{RecordedClient, Run, save};
-use crate::scenario::{Directives, Secrets, Source, named};
-use engine::base::{Dur, Error, Lang};
+use crate::scenario::save::{Run, with_outside_client};
+use crate::scenario::{Directives, Named, Secrets, Source, named};
+use engine::base::{Dur, Error};
 use engine::redis::tools::clients::session::{ClientAction, Session, TimedAction};
 use engine::world::plan::Action;
 
@@ -70,17 +70,22 @@ impl Record {
                 "the session can no longer be saved: clients have sent more than {most} MiB"
             )));
         }
-        let source = &source.clone().with_stand_ins(&Secrets::default());
-        let secrets = &source.secrets;
-        let named = named(source)?;
+        let mut source = source.clone().with_stand_ins(&Secrets::default());
+        let secrets = source.secrets.clone();
+        let mut named = named(&source)?;
+        if self.involves_clients() {
+            let session = file.with_extension("session");
+            let mut name = session.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            // The scenario may already replay a session of this name.
+            while named.iter().any(|other| other.name == name) {
+                name.insert_str(0, "new-");
+            }
+            source.text = with_outside_client(&source.text, &self.client, Some(&name))?;
+            let text = secrets.in_session(&Session(self.inputs.clone()).text());
+            named.push(Named { name, text });
+        }
         let actions = self.actions.iter().map(|(at, action)| (*at, secrets.in_action(action)));
-        let actions = Vec::from_iter(actions);
-        let client = self.involves_clients().then(|| RecordedClient {
-            name: &self.client,
-            requests: secrets.in_session(&Session(self.inputs.clone()).text()),
-        });
-        let run = Run { source, named: &named, seed, actions: &actions, end };
-        save(&run, client, file, directives, Lang::En)
+        Run { source, directives, seed, actions: actions.collect(), end }.save(&named, file)
     }
 
     /// Faults of the network name the real clients too, even if none has connected.

@@ -3,8 +3,9 @@
 //! A node that the deployment lacks is added to the scenario as a late node, which leaves the run
 //! so far as it is. The line then starts it like any other node.
 
-use super::steps::with_tables;
-use crate::scenario::{Directives, Scenario, Source, console};
+use toml::Table;
+
+use crate::scenario::{Directives, Scenario, Source, console, document::Document};
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{Config, Source as DirectiveSource};
 use engine::world::plan::{NodeSpec, Plan};
@@ -55,18 +56,6 @@ impl LaunchOption {
     fn value(&self) -> String {
         self.values.join(" ")
     }
-
-    /// Returns the option as an entry of an inline table.
-    fn to_toml(&self) -> String {
-        let name = &self.name;
-        let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-        let key = if is_bare && !name.is_empty() { name.clone() } else { quoted(name) };
-        format!("{key} = {}", quoted(&self.value()))
-    }
-}
-
-fn quoted(text: &str) -> String {
-    toml::Value::from(text).to_string()
 }
 
 /// A node that the scenario does not have yet.
@@ -268,11 +257,14 @@ fn launched_node(launch: Launch, plan: &Plan) -> Result<Option<NewNode>, Error> 
 
 impl NewNode {
     /// Returns the node's table in a scenario file.
-    fn table(&self) -> String {
-        let mut config = vec![format!("port = {}", self.launch.port)];
-        config.extend(self.launch.directives.iter().map(LaunchOption::to_toml));
-        let mut table = format!("\n[[node]]\nname = \"{}\"\nlate = true\n", self.name);
-        table.push_str(&format!("config = {{ {} }}\n", config.join(", ")));
+    fn table(&self) -> Table {
+        let mut config = Table::new();
+        config.insert("port".into(), i64::from(self.launch.port).into());
+        config.extend(self.launch.directives.iter().map(|it| (it.name.clone(), it.value().into())));
+        let mut table = Table::new();
+        table.insert("name".into(), self.name.as_str().into());
+        table.insert("late".into(), true.into());
+        table.insert("config".into(), config.into());
         table
     }
 
@@ -306,8 +298,11 @@ pub(crate) fn with_nodes(
     nodes: &[NewNode],
     line: &str,
 ) -> Result<Scenario, Error> {
-    let mut source = source.clone();
-    source.text = with_tables(&source.text, &String::from_iter(nodes.iter().map(NewNode::table)));
+    let mut document = Document::parse(&source.text)?;
+    for node in nodes {
+        document.add("node", node.table());
+    }
+    let source = source.with_text(document.into_text());
     let scenario = Scenario::read(&source, Directives::Known).map_err(|mistakes| {
         let problem = &mistakes.problems[0];
         let mut why = problem.message.to_string();

@@ -9,7 +9,7 @@
 //! - a command for the player: `go 12.5`, `slot cart`, `save my.toml`
 //!
 //! [`parse`] reads a line, after [`shell_line`] has done a shell's part. [`checks`] finds faults that
-//! would do nothing. [`steps`] writes actions as lines again, and [`save`] a whole run as a file.
+//! would do nothing. [`steps`] writes actions as lines again.
 
 pub(crate) mod checks;
 mod cli_options;
@@ -19,8 +19,6 @@ mod grep;
 pub(crate) mod launch;
 pub(crate) mod pipeline;
 pub(crate) mod prefix;
-pub mod save;
-pub(crate) mod scenario_text;
 pub(crate) mod shell;
 pub(crate) mod shell_line;
 pub mod steps;

@@ -1,7 +1,5 @@
-//! Formats actions as console commands and as scenario steps.
+//! Formats actions as console commands.
 
-pub(crate) use super::scenario_text::with_tables;
-pub use super::scenario_text::{toml, with_key, with_steps};
 use super::time::seconds;
 use crate::scenario;
 use engine::base::{Dur, Lang, SimTime, tr};

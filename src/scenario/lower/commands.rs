@@ -174,13 +174,23 @@ impl Lower {
                 continue;
             };
             out += before;
-            if name.contains('.') {
+            if !self.may_be_node(name) {
+                out += &format!("{{{name}}}");
+            } else if name.contains('.') {
                 out += &self.expand_placeholder(format!("{{{name}}}"), run);
             } else if let Some(index) = self.node_index(&Spanned::new(run.span(), name.into())) {
                 out += &self.address_of(&self.nodes[index]);
             }
         }
         out
+    }
+
+    /// Returns whether the text in braces begins with a node's name, or with a mistyped one such as
+    /// `n9`. Anything else is the hash tag of a key.
+    fn may_be_node(&self, text: &str) -> bool {
+        let name = text.split('.').next().unwrap_or(text);
+        let number = name.strip_prefix(['n', 's']);
+        self.position_of(name).is_some() || number.is_some_and(|it| it.parse::<u32>().is_ok())
     }
 
     /// Returns `ip:port`, with a placeholder for the IP address of a node that moves.
@@ -197,6 +207,9 @@ impl Lower {
     fn expand_placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
         let inner = word.strip_prefix('{').and_then(|w| w.strip_suffix('}'));
         let Some((name, what)) = inner.and_then(|w| w.split_once('.')) else { return word };
+        if !self.may_be_node(name) {
+            return word;
+        }
         let node = self.node_index(&Spanned::new(run.span(), name.to_string()));
         let Some(node) = node.map(|i| &self.nodes[i]) else { return word };
         match what {

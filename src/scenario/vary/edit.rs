@@ -7,14 +7,14 @@ use engine::base::{Error, error};
 
 /// A change to one key.
 #[derive(Clone, Copy)]
-pub(super) struct KeyEdit<'a> {
+pub(crate) struct KeyEdit<'a> {
     pub key: &'a str,
     /// `None` removes the key.
     pub value: Option<&'a Value>,
 }
 
 /// Applies an edit to the table at `path`. Returns whether the key was there before.
-pub(super) fn set(table: &mut Table, path: &[&str], edit: KeyEdit<'_>) -> Result<bool, Error> {
+pub(crate) fn set(table: &mut Table, path: &[&str], edit: KeyEdit<'_>) -> Result<bool, Error> {
     let Some((first, rest)) = path.split_first() else {
         let before = match edit.value {
             Some(value) => table.insert(edit.key.into(), value.clone()),

@@ -10,7 +10,7 @@
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
 //! turns it off. The key `fault` replaces the steps with a standard fault.
 
-mod edit;
+pub(crate) mod edit;
 mod keys;
 mod places;
 
@@ -21,6 +21,7 @@ use toml::{Table, Value};
 use self::edit::KeyEdit;
 use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
 pub(crate) use self::places::same_places_by_rule;
+use super::document::Document;
 use super::faults::{self, FAULT};
 use super::spread::PLACE_KEYS;
 use super::{Directives, Scenario, Source, has_key, lower};
@@ -175,20 +176,20 @@ pub fn varied_text(
     directives: Directives,
 ) -> Result<String, Error> {
     let name = &source.shown;
-    let mut file: Table =
-        source.text.parse().map_err(|e| match lower::scenario(source, directives) {
+    let mut document =
+        Document::parse(&source.text).map_err(|why| match lower::scenario(source, directives) {
             Err(diagnostics) => diagnostics.error(),
-            Ok(_) => Error::new(format!("{e}")).at(name),
+            Ok(_) => why.at(name),
         })?;
-    let original = file.clone();
+    let original = document.file.clone();
     // A standard fault chooses its victims among the nodes and places that the settings make.
     let (first, others): (Vec<_>, Vec<_>) =
         settings.iter().partition(|setting| shapes_deployment(&setting.key));
     for setting in first.into_iter().chain(others) {
-        apply(&mut file, &source.secrets.in_setting(setting), directives)?;
+        apply(&mut document.file, &source.secrets.in_setting(setting), directives)?;
     }
-    places::check_lists(&original, &file).map_err(|error| error.at(name))?;
-    toml::to_string(&file).map_err(|e| Error::new(e.to_string()).at(name))
+    places::check_lists(&original, &document.file).map_err(|error| error.at(name))?;
+    Ok(document.into_text())
 }
 
 /// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
@@ -481,7 +482,7 @@ replicas = 1
         ] {
             let off = Setting { key: key.into(), value: OFF.into() };
             let text = varied_text(&source(TEXT), &[off], Directives::Known).unwrap();
-            assert!(text.contains(&format!("{key} = {value}\n")), "{text}");
+            assert!(text.contains(&format!("{key} = {value} }}")), "{text}");
         }
         let rules = varied(&["vote.once-per-2nt=off"]).unwrap().plan.nodes[0].rules.clone();
         assert!(!rules.cluster.vote_once_per_two_timeouts);

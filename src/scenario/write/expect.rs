@@ -1,5 +1,7 @@
 //! Formats expectations as the keys and values of `expect`.
 
+use toml_edit::Key;
+
 use super::steps::node_table;
 use super::{quoted, table, time, words};
 use crate::scenario::Scenario;
@@ -9,6 +11,11 @@ use engine::check::{Count, Expect, Pattern, Role};
 /// Formats all expectations without their line numbers, so that two scenarios can be compared.
 pub(super) fn expectations(scenario: &Scenario) -> String {
     scenario.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
+}
+
+/// Formats a node's name as a key, in quotes if it needs them.
+fn key(node: &str) -> String {
+    Key::new(node).to_string()
 }
 
 fn count(n: Count) -> String {
@@ -30,7 +37,7 @@ pub(super) fn pattern(event: &Pattern) -> [(&'static str, Option<String>); 3] {
 /// Returns the key and value of an expectation.
 pub(in crate::scenario) fn expectation(expect: &Expect) -> (&'static str, String) {
     let node_or_all = |node: &Option<String>, value: String| {
-        format!("{{ {} = {value} }}", node.as_deref().unwrap_or("all"))
+        format!("{{ {} = {value} }}", key(node.as_deref().unwrap_or("all")))
     };
     let text = |t: &Option<String>| t.as_deref().map(quoted);
     match expect {
@@ -44,14 +51,14 @@ pub(in crate::scenario) fn expectation(expect: &Expect) -> (&'static str, String
                 Role::ReplicaOf(of) => format!("replica of {of}"),
                 Role::Down => "down".into(),
             };
-            ("role", format!("{{ {node} = {} }}", quoted(&role)))
+            ("role", format!("{{ {} = {} }}", key(node), quoted(&role)))
         }
         Expect::Slots { node, want } => {
             let want = match want {
                 SlotsWanted::Count(n) => count(*n),
                 SlotsWanted::These(set) => quoted(&set.to_string()),
             };
-            ("slots", format!("{{ {node} = {want} }}"))
+            ("slots", format!("{{ {} = {want} }}", key(node)))
         }
         Expect::Epoch { node, want } => ("epoch", node_or_all(node, count(*want))),
         Expect::Failover { of, by, within } => {
@@ -72,7 +79,7 @@ pub(in crate::scenario) fn expectation(expect: &Expect) -> (&'static str, String
         }
         Expect::Writes(wanted) => ("writes", writes(wanted)),
         Expect::Link { node, up } => {
-            ("link", format!("{{ {node} = {} }}", quoted(if *up { "up" } else { "down" })))
+            ("link", format!("{{ {} = {} }}", key(node), quoted(if *up { "up" } else { "down" })))
         }
         Expect::Key { node, key, value } => {
             ("key", node_table(node, &[("name", Some(quoted(key))), ("value", text(value))]))

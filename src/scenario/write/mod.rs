@@ -16,9 +16,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 pub(super) use expect::expectation;
-pub(super) use steps::action_key;
-pub(crate) use steps::step_text;
-pub use steps::{action_text, command_line};
+pub(super) use steps::{action_key, action_step, expectation_step};
+pub(crate) use steps::{action_step_text, command_line, step_text};
 
 use self::compare::first_difference;
 use super::{Directives, Scenario, Source, lower, lower::EPOCH_US};

@@ -1,9 +1,12 @@
 //! Writes the steps in chronological order: actions, captions, questions and expectations.
 
+use toml::Table;
+
 use super::super::Scenario;
 use super::expect::{expectation, pattern};
 use super::{list, put, put_if, put_some, quoted, signed, table, time, translatable, words};
 use engine::base::Dur;
+use engine::check::Expect;
 use engine::world::plan::Step;
 use engine::world::plan::{Action, Plan};
 use engine::world::routine::{ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule};
@@ -29,8 +32,7 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
         }
         for e in scenario.script.expectations.iter().filter(|e| e.at == at) {
             begin_table(out, at);
-            let (key, value) = expectation(&e.expect);
-            put(out, &format!("expect.{key}"), value);
+            expectation_key(out, &e.expect);
         }
         for q in scenario.questions.iter().filter(|q| q.at == at) {
             begin_table(out, at);
@@ -39,6 +41,34 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
             put_if(out, !q.choices.is_empty(), "ask.choices", list(&q.choices));
         }
     }
+}
+
+/// Formats an action as a step, preceded by a blank line.
+pub(crate) fn action_step_text(plan: &Plan, at: Dur, action: &Action) -> String {
+    let mut out = String::new();
+    begin_table(&mut out, at);
+    step_keys(&mut out, plan, &Step::new(at, action.clone()));
+    out
+}
+
+pub(in crate::scenario) fn action_step(plan: &Plan, at: Dur, action: &Action) -> Table {
+    step_table(at, |out| step_keys(out, plan, &Step::new(at, action.clone())))
+}
+
+pub(in crate::scenario) fn expectation_step(at: Dur, expect: &Expect) -> Table {
+    step_table(at, |out| expectation_key(out, expect))
+}
+
+fn step_table(at: Dur, write_keys: impl FnOnce(&mut String)) -> Table {
+    let mut out = String::new();
+    put(&mut out, "at", time(at));
+    write_keys(&mut out);
+    out.parse().expect("our own steps are TOML")
+}
+
+fn expectation_key(out: &mut String, expect: &Expect) {
+    let (key, value) = expectation(expect);
+    put(out, &format!("expect.{key}"), value);
 }
 
 fn begin_table(out: &mut String, at: Dur) {
@@ -107,7 +137,7 @@ fn nodes(node: &str) -> String {
 }
 
 /// Formats an action in scenario syntax, such as `kill = "n1"`.
-pub fn action_text(plan: &Plan, action: &Action) -> String {
+fn action_text(plan: &Plan, action: &Action) -> String {
     format!("{} = {}", action_key(action), action_value(plan, action))
 }
 

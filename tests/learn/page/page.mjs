@@ -6,6 +6,7 @@ import { attemptSteps } from "./attempts.mjs";
 import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
 import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
+import { addSavingSteps } from "./saving.mjs";
 
 const [engine, program, scratch] = process.argv.slice(4);
 const isServed = engine === "served";
@@ -995,6 +996,7 @@ step("the animation in the README plays a failover", async () => {
 });
 
 attemptSteps(step, home);
+addSavingSteps(step, home);
 
 for (const [what, does] of steps) {
   if (!only.test(what)) continue;

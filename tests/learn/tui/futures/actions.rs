@@ -4,7 +4,7 @@ use engine::trace::HostId;
 use ratatui::crossterm::event::KeyCode;
 use slotscope::tui::Model;
 
-use super::super::{CHAPTER, assert_note, console_lines, go, key, line, play, type_keys};
+use super::super::{CHAPTER, assert_note, console_lines, go, key, line, play, screen, type_keys};
 
 #[test]
 fn the_console_runs_commands_and_redis_cli() {
@@ -27,6 +27,7 @@ fn the_console_runs_commands_and_redis_cli() {
     );
     line(&mut model, "kill n9");
     assert_note(&model, "No node is named `n9`");
-    let steps = model.steps_text();
+    line(&mut model, "steps");
+    let steps = screen(&model);
     assert!(steps.contains("do.command = { node = \"n4\", run = \"CLUSTER MYID\" }"), "{steps}");
 }

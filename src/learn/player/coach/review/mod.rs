@@ -8,8 +8,7 @@ use super::menu::{Menu, MenuPick, MenuRow};
 use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
 use crate::analysis::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
 use crate::analysis::hindsight::{Help, Hindsight};
-use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, stage::Span};
-use crate::scenario::console::save;
+use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, saving, stage::Span};
 use crate::scenario::{Directives, Scenario, Source};
 use crate::support::report::counted;
 use engine::base::{Dur, Error, error, tr};
@@ -219,17 +218,10 @@ fn last_trouble(world: &World, account: &Account) -> Dur {
 
 /// Returns the scenario with the user's actions so far as steps.
 fn with_past_actions(source: &Source, timeline: &Timeline, end: Dur) -> Result<Source, Error> {
-    let world = timeline.world();
-    let formed = world.formed_at.unwrap_or_default();
-    let mut actions = Vec::new();
-    for (at, action) in timeline.actions() {
-        if *at <= world.now() {
-            actions.push((at.since(formed), action.clone()));
-        }
-    }
-    let saved = save::Run { source, named: &[], seed: world.seed, actions: &actions, end };
-    let text = save::with_run(&saved, &source.text, &source.dir, Directives::Known)?;
-    Ok(Source { text, ..source.clone() })
+    let mut run = saving::played_run(source, timeline, end);
+    let now = timeline.now().since(timeline.formed_at().unwrap_or_default());
+    run.actions.retain(|(at, _)| *at <= now);
+    run.scenario()
 }
 
 /// Says what the unchanged run costs, and whether anything helps.

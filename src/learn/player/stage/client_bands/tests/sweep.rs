@@ -1,6 +1,6 @@
 use super::judge::{Coverage, judge};
 use super::{Player, actions_of, parse, pick};
-use crate::scenario::{Scenario, console::steps::with_steps, library};
+use crate::scenario::{Scenario, library, save::with_steps};
 use crate::support::sweep;
 use engine::base::{Dur, Rng};
 
