@@ -39,21 +39,16 @@ const openText = (text, file) => openScenario({ name: file.replace(/\.toml$/, ""
 /** @param {Partial<Link>} place */
 function openScenario(place) {
   listDialog.close();
-<<<<<<< HEAD
   return navigate(() => {
     if (!openRun(place)) return false;
     if (view.info.lesson) teach({});
+    else if (place.text != null && view.info.hasFaults) {
+      // A file opens at the first thing that happens in it.
+      reach(0);
+      step(1);
+    }
     return true;
   });
-=======
-  if (!(await startEngine()) || !openRun({ name: file.replace(/\.toml$/, ""), text })) return;
-  if (view.info.lesson) teach({});
-  else if (view.info.hasFaults) {
-    // Show the first thing that happens.
-    reach(0);
-    step(1);
-  }
->>>>>>> d61551869 (Save a run as a document that gives the same run)
 }
 
 /** @param {LibraryEntry} entry */
