@@ -1,19 +1,17 @@
 // Saves a run, and opens files by dropping them on the page.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { drawn, open } from "./browser.mjs";
+import { open } from "./browser.mjs";
 
 async function drop(page, name, bytes) {
   await page.evaluate(
     ([name, bytes]) => {
-      const data = new DataTransfer();
-      data.items.add(new File([new Uint8Array(bytes)], name));
-      return receive(data);
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([new Uint8Array(bytes)], name));
+      document.dispatchEvent(new DragEvent("drop", { dataTransfer }));
     },
     [name, [...bytes]],
   );
-  await page.waitForFunction(() => view.formed);
-  await drawn(page);
 }
 
 export function addSavingSteps(step, home) {
@@ -28,7 +26,7 @@ export function addSavingSteps(step, home) {
     assert.match(String(file), /# Each replica is in the zone of its master/);
 
     await drop(page, "saved.toml", file);
-    assert.match(await page.locator("#title").innerText(), /\+ kill n1/);
+    await page.locator("#title", { hasText: "+ kill n1" }).waitFor();
     assert.equal(await page.evaluate(() => Math.round(view.t / 1e6)), 3);
     await page.close();
   });
@@ -36,7 +34,7 @@ export function addSavingSteps(step, home) {
   step("a picture that is dropped on the page gets one sentence", async () => {
     const page = await open(home);
     await drop(page, "picture.png", await page.screenshot());
-    const note = await page.locator("#note span").innerText();
+    const note = await page.locator("#note span", { hasText: "picture.png" }).innerText();
     assert.match(note.trim(), /^[^\n]*picture\.png: this is not a scenario[^\n]*$/);
     await page.close();
   });
