@@ -62,8 +62,8 @@ impl PromptConnection {
         }
     }
 
-    /// Like [`console::parse_command`]. Unless the line names a node, SENTINEL goes to a sentinel, and
-    /// after `redis-cli -c` a command follows redirections.
+    /// Like [`console::parse_command`]. Unless the line names a node, SENTINEL goes to a sentinel,
+    /// and after `redis-cli -c` a command follows redirections.
     pub fn parse(&mut self, line: &str, world: &World, node: usize) -> Result<Request, Error> {
         let plan = &world.plan;
         if let Some(time) = line.trim().strip_prefix("sleep ") {

@@ -8,8 +8,8 @@
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `slot cart`, `save my.toml`
 //!
-//! [`parse`] reads a line, after [`shell_line`] has done a shell's part. [`checks`] finds faults that
-//! would do nothing. [`steps`] writes actions as lines again.
+//! [`parse`] reads a line, after [`shell_line`] has done a shell's part. [`checks`] finds faults
+//! that would do nothing. [`steps`] writes actions as lines again.
 
 pub(crate) mod checks;
 mod cli_options;

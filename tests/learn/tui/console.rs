@@ -130,6 +130,7 @@ fn redis_cli_prints_what_the_real_one_prints() {
     );
     let info = run(&mut model, "redis-cli INFO replication");
     assert_eq!(info[..2], ["# Replication", "role:master"]);
+    assert_eq!(run(&mut model, "redis-cli INFO | grep role"), ["role:master"]);
     assert_eq!(
         run(&mut model, "redis-cli SUBSCRIBE news")[..2],
         ["Reading messages... (press Ctrl-C to quit)", "1) \"subscribe\""]
@@ -138,7 +139,6 @@ fn redis_cli_prints_what_the_real_one_prints() {
     wait(&mut model, 1);
     assert!(model.transcript().iter().any(|(.., line)| line == "3) \"hello\""));
     assert!(run(&mut model, "redis-cli SHUTDOWN NOSAVE").is_empty());
-    assert_eq!(run(&mut model, "redis-cli INFO | grep role"), ["role:master"]);
     assert!(error(&mut model, "redis-cli --latency").contains("no option `--latency`"));
 }
 
