@@ -17,7 +17,7 @@ use engine::redis::repl::LinkState;
 use engine::redis::sentinel::state::InstanceFlags;
 use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, Harm, HarmKind, OneByOne};
-use engine::service::{Account, Reason, Service};
+use engine::service::{Account, Reason, Refusal, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
@@ -121,10 +121,15 @@ impl EndedRun {
         let mut downtime = BTreeMap::new();
         let mut counted_to: BTreeMap<Reason, SimTime> = BTreeMap::new();
         for (cause, span) in Account::of(&self.world).outages.iter().flat_map(|it| &it.causes) {
-            let counted_to = counted_to.entry(cause.reason).or_default();
+            // An open slot also stops writes while its target happens to see the cluster as down.
+            let reason = match cause.reason {
+                Reason::BrokenMigration => Reason::Refuses(Refusal::ClusterDown),
+                other => other,
+            };
+            let counted_to = counted_to.entry(reason).or_default();
             let from = span.from.max(*counted_to);
             *counted_to = span.to.max(from);
-            *downtime.entry(cause.reason).or_default() += counted_to.since(from).0;
+            *downtime.entry(reason).or_default() += counted_to.since(from).0;
         }
         downtime
     }

@@ -151,7 +151,7 @@ fn assert_none_wrong<T: Send>(cases: Vec<T>, run: impl Fn(T) -> Option<String> +
 
 #[test]
 fn the_solution_passes_or_is_too_late_and_passes_after_going_back() {
-    let sample = vec![((1, None), Clock::End), ((11, None), Clock::End)];
+    let sample = vec![((1, None), Clock::End), ((EXAM, Some(6)), Clock::Start)];
     assert_none_wrong(sweep::choose(sample, at_all_times()), solve);
 }
 
