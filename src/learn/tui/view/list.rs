@@ -210,8 +210,8 @@ fn about_below(list: &List, entry: &Entry, frame: &mut Frame<'_>, all: Rect) {
 /// Draws the description of the selected entry, with the command that opens it from the shell.
 fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
     let command = match entry.number {
-        Some(number) => format!("slotscope learn {number}"),
-        None => format!("slotscope play {}", list.short_name(entry)),
+        Some(number) => ["slotscope", "learn", &number.to_string()].join(" "),
+        None => ["slotscope", "play", list.short_name(entry)].join(" "),
     };
     let paragraphs = [
         (entry.title.get(list.lang), Ink::Strong),
