@@ -29,6 +29,13 @@ impl TypedCommand {
         }
     }
 
+    /// Reads a line of [`TypedCommands::line`] again.
+    pub fn read(line: &str, action: &Action) -> Option<TypedCommand> {
+        let typed = TypedCommand::new(&ShellLine::parse(line).ok()?, action, false);
+        let is_crash = matches!(action, Action::Kill { .. });
+        Some(TypedCommand { line: line.into(), is_crash, ..typed })
+    }
+
     fn rewrite(&self, exchange: &mut CommandExchange, lang: Lang) {
         exchange.command.clone_from(&self.line);
         if self.is_crash {

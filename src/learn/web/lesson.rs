@@ -157,7 +157,8 @@ impl Session {
     /// Returns the attempt. A page that stores the attempts itself also gets their new text.
     pub(super) fn keep_attempt(&mut self, request: &Value, t: SimTime) -> Result<Value, Error> {
         let path = self.path.as_mut().ok_or_else(not_started)?;
-        path.record(attempt(self.branches.current(), t));
+        let branch = self.branches.current();
+        path.record(branch, attempt(branch, t).now);
         let mut reply = json!({});
         if request["attempts"].is_string() && path.has_unstored_changes() {
             reply["attempts"] = path.add_to(stored_attempts(request)).into();

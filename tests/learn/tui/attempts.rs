@@ -202,6 +202,14 @@ fn undo_brings_back_the_commands() {
 }
 
 #[test]
+fn a_restart_keeps_the_pipe_of_a_command_and_the_node_of_the_prompt() {
+    let home = Home::new();
+    home.start_small().ctrl('e').run("n3> CLUSTER INFO | grep size");
+    let screen = home.start_small().sees("| grep size").sees("cluster_size:3").screen().join("\n");
+    assert!(screen.contains(" n3> ▏") && !screen.contains("cluster_state"), "{screen}");
+}
+
+#[test]
 fn a_command_that_was_undone_is_not_judged() {
     let home = Home::new();
     home.start_small().ctrl('e').run(SOLUTION).run("kill n4").ctrl('z').enter().sees("Solved");

@@ -38,6 +38,8 @@ pub(crate) struct Attempt {
     pub(super) has_turned: bool,
     pub(super) bug: BugState,
     pub(super) commands: Commands,
+    /// The lines that were typed with a pipe or the like, by their time and their plain command.
+    pub(super) typed_lines: BTreeMap<String, String>,
     /// What undo can bring back, the latest last.
     pub(super) discarded: Vec<Discarded>,
     /// The indices of the hints that have been given, the latest last.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Attempt, ExerciseAttempt, LessonPath, Stop};
-use crate::learn::player::branches::Branches;
+use crate::learn::player::{branch::Branch, branches::Branches, typed_commands::TypedCommand};
 use crate::scenario::console::{self, Request, steps};
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
@@ -86,8 +86,21 @@ impl Attempt {
 }
 
 impl LessonPath {
-    /// Notes the state of the front end's timeline, while the learner works on the exercise.
-    pub fn record(&mut self, timeline: ExerciseAttempt<'_>) {
+    /// Notes the state of the front end's run, while the learner works on the exercise.
+    pub fn record(&mut self, branch: &Branch, now: Dur) {
+        if !self.attempt.is_in_exercise() {
+            return;
+        }
+        self.record_commands(ExerciseAttempt { actions: branch.actions(), now });
+        for (at, action) in branch.actions() {
+            let typed = branch.typed.line(*at, action);
+            if typed != steps::line(action) {
+                self.attempt.typed_lines.insert(key_of(*at, action), typed);
+            }
+        }
+    }
+
+    pub(super) fn record_commands(&mut self, timeline: ExerciseAttempt<'_>) {
         if !self.attempt.is_in_exercise() {
             return;
         }
@@ -133,9 +146,16 @@ impl LessonPath {
         }
         let mut earliest = self.exercise_formed_at;
         for (at, action) in actions {
+            let line = self.attempt.typed_lines.get(&key_of(at, &action));
+            let typed = line.and_then(|line| TypedCommand::read(line, &action));
             // An action takes the first free microsecond after the given time.
             branches.act(earliest.max(SimTime(at.0.saturating_sub(1))), vec![action]);
+            branches.current_mut().keep_typed(typed);
             earliest = branches.current().current_timeline().now();
         }
     }
+}
+
+fn key_of(at: SimTime, action: &Action) -> String {
+    format!("{} {}", at.0, steps::line(action))
 }

@@ -236,7 +236,7 @@ impl LessonPath {
 
     /// Handles an input. `attempt` matters only in the exercise.
     pub fn press(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
-        self.record(attempt);
+        self.record_commands(attempt);
         self.exit = None;
         self.attempt.is_resumed = false;
         match input {

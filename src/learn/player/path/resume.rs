@@ -99,7 +99,7 @@ impl LessonPath {
     pub(super) fn restart(&mut self) {
         let mut seed = self.seed();
         if self.is_exam() {
-            seed = 1000 + u64::from(Rng::named(seed, "next exam").below(9000));
+            seed = 1000 + u64::from(Rng::named(seed, "next-exam").below(9000));
         }
         self.stored.other = Some(self.attempt.clone());
         self.begin_attempt(seed);

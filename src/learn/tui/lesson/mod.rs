@@ -163,8 +163,8 @@ impl LessonPlayer {
 
     /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
-        let now = self.attempt().now;
-        self.path.record(ExerciseAttempt { actions: self.model.timeline().actions(), now });
+        self.path.record(self.model.branch(), self.attempt().now);
+        self.unkept = None;
         let Some(keeper) = &self.keeper else { return };
         let kept = self.lang.scope(|| keeper.keep(&mut self.path));
         self.unkept = kept.err().map(|why| why.to_string_in(self.lang));
@@ -319,9 +319,9 @@ impl LessonPlayer {
         }
         let (plan, end) = self.path.plan();
         let mut model = lesson_model(plan, end, seed, self.model.theme, self.size);
-        self.path.repeat_commands(model.branches_mut());
         model.lang = self.lang;
         model.lesson = Some(self.lesson.clone());
+        model.repeat_commands(&self.path);
         model.source = Some(self.path.source().clone());
         model.secrets = self.model.secrets.clone();
         model.is_still = self.model.is_still;

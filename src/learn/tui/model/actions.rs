@@ -1,6 +1,7 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
 use super::{Model, Overlay, time::SeekGoal};
+use crate::learn::player::path::LessonPath;
 use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt, cleaned};
 use crate::learn::player::typed_commands::TypedCommand;
 use crate::learn::tui::session::ScreenRequest;
@@ -98,6 +99,14 @@ impl Model {
     pub(super) fn show_error(&mut self, error: &Error) {
         self.note = Some(error.to_string_in(self.lang));
         self.playback.restart_note();
+    }
+
+    /// Repeats the commands of an attempt in this new run, and leaves the prompt as they did.
+    pub(crate) fn repeat_commands(&mut self, path: &LessonPath) {
+        path.repeat_commands(&mut self.branches);
+        for (_, action) in self.timeline().actions().to_vec() {
+            self.follow_command(&[action]);
+        }
     }
 
     /// In a lesson, moves the prompt to the node that a command goes to, as if redis-cli had

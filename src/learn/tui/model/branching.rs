@@ -1,7 +1,7 @@
 //! The branches of the run, and the way from one to the next.
 
 use super::Model;
-use crate::learn::player::{branch::Branch, branches::Branches};
+use crate::learn::player::branch::Branch;
 use engine::base::{localized, tr};
 use engine::world::time_travel::Timeline;
 
@@ -12,10 +12,6 @@ impl Model {
 
     pub(super) fn branch_mut(&mut self) -> &mut Branch {
         self.branches.current_mut()
-    }
-
-    pub(crate) fn branches_mut(&mut self) -> &mut Branches {
-        &mut self.branches
     }
 
     /// Returns the timeline of each branch. That of the original run comes first.

@@ -47,7 +47,7 @@ addEventListener(
 addEventListener(
   "keydown",
   (event) => {
-    if (event.repeat && (event.key === "Enter" || (event.ctrlKey && /^[xfe]$/.test(event.key)))) {
+    if (event.repeat && (event.key === "Enter" || (event.ctrlKey && /^[xfez]$/.test(event.key)))) {
       return ignore(event);
     }
     if (!view.info?.teaches || consoleInput.value || document.querySelector("dialog[open]")) return;
