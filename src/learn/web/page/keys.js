@@ -160,8 +160,7 @@ function clickerInput(key, target) {
   if (!view.formed || !view.frame.card) return null;
   if (target.tagName === "PRE" || consoleInput.value) return null;
   if (key === "PageDown") return "enter";
-  const wouldLoseAnswer = view.frame.card.has_console && view.info.actions.length > 0;
-  return key === "PageUp" && !wouldLoseAnswer ? "back" : null;
+  return key === "PageUp" ? "back" : null;
 }
 
 /**

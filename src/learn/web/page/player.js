@@ -464,11 +464,11 @@ function undo() {
   if (view.info.teaches) return press("undo");
   closeComparison();
   const { actions, branches, current } = view.info;
-  const last = actions.at(-1);
+  const last = actions.findLast(([at]) => at <= view.t);
   if (!last) return;
   const { parted, parent } = branches[current];
   // Commands that only read do not start a branch.
-  if (parted != null && last[0] - parted < 10) switchBranch(parent ?? 0);
+  if (parent != null && parted != null && last[0] - parted < 10) switchBranch(parent);
   goToTime(last[0] - 1);
 }
 
