@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { attemptSteps } from "./attempts.mjs";
 import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
+import { controlSteps } from "./controls.mjs";
 import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
 import { addSavingSteps } from "./saving.mjs";
@@ -997,6 +998,7 @@ step("the animation in the README plays a failover", async () => {
 
 attemptSteps(step, home);
 addSavingSteps(step, home);
+controlSteps(step, home);
 
 for (const [what, does] of steps) {
   if (!only.test(what)) continue;

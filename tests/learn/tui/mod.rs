@@ -12,6 +12,7 @@ mod keys;
 mod lesson;
 mod like_the_page;
 mod lists;
+mod monkey;
 mod new_nodes;
 mod outages;
 mod outputs;

@@ -1,0 +1,129 @@
+// Slips of the hand, and what a phone can reach.
+import assert from "node:assert/strict";
+import { drawn, follow, open, PHONE } from "./browser.mjs";
+import { walk } from "./lessons.mjs";
+import { letMonkeyLoose } from "./monkey.mjs";
+
+const SMALL_PHONE = { width: 360, height: 640 };
+const MONKEY_SEED = Number(process.env.SLOTSCOPE_MONKEY_SEED ?? 1);
+
+const buttonNamed = (page, name) => page.getByRole("button", { name, exact: true });
+const select = (page, name) => page.locator(`.actor[aria-label^="${name}: "]`).click();
+const commands = (page) => page.evaluate(() => view.info.actions.map(([, line]) => line));
+
+/** Returns the controls that no scrolling uncovers, and the texts that are cut. It runs in the page. */
+function outOfReach() {
+  const found = [];
+  const all = (selector) => [...document.querySelectorAll(selector)].filter((it) => it.checkVisibility());
+  for (const control of all(":is(button:not(.step), input, select, summary):not(:disabled)")) {
+    control.scrollIntoView({ block: "center" });
+    const { x, y, width, height } = control.getBoundingClientRect();
+    if (!control.contains(document.elementFromPoint(x + width / 2, y + height / 2))) {
+      found.push(`"${control.textContent || control.ariaLabel}" is covered`);
+    }
+  }
+  for (const box of all("html, #picture, #notes, #notes *, #talk, #talk :not(input), #more :not(input)")) {
+    const name = box.id || box.className || box.tagName;
+    // Some parts have negative margins of a few pixels.
+    if (box.clientWidth && box.scrollWidth > box.clientWidth + 8) found.push(`${name} is too wide`);
+    const scrolls = getComputedStyle(box).overflowY === "auto" && box.scrollHeight > box.clientHeight + 8;
+    if (scrolls && box.clientHeight < 36) found.push(`${name} has no room for two lines`);
+  }
+  for (const box of all("html, #picture, #hosts, #notes, #talk, #lesson .body")) box.scrollTop = 0;
+  return found;
+}
+
+/** Returns what a phone cannot reach in the sandboxes, in lessons, and after `help`. */
+async function surveyPhone(page) {
+  const found = [];
+  const survey = async (where) => {
+    await drawn(page);
+    found.push(...(await page.evaluate(outOfReach)).map((flaw) => `${where}: ${flaw}`));
+  };
+  for (const run of ["cluster/sandbox", "sentinel/sandbox"]) {
+    await follow(page, `#run=${run}&do=1+kill+n1&t=9&node=n2`);
+    assert.ok(await page.locator("#save").isVisible());
+    for (const line of ["help", "INFO", "challenges"]) {
+      await page.evaluate((line) => perform(line), line);
+      await survey(`${run}, ${line}`);
+    }
+  }
+  for (const lesson of [1, 6, 11, 13, 18, 23]) {
+    await follow(page, `#run=${lesson}&lesson=1&seed=1`);
+    const flaws = await walk(page, async ({ progress, has_console }) => {
+      await survey(`lesson ${lesson}, stop ${progress[0]}`);
+      if (!has_console) return;
+      await page.evaluate(() => perform("help"));
+      await survey(`lesson ${lesson}, help`);
+      const { y, height } = await page.locator("#lesson .main").boundingBox();
+      if (y + height > page.viewportSize().height) found.push(`lesson ${lesson}: help hides Check`);
+    });
+    // A small stage may scroll, but the answers must be in sight.
+    found.push(...flaws.filter((flaw) => /a choice|main button|sideways/.test(flaw)));
+  }
+  return found;
+}
+
+/** @param {(what: string, does: () => Promise<void>) => void} step @param {string} home */
+export function controlSteps(step, home) {
+  for (const lesson of [1, 6, 11, 13, 23]) {
+    step(`a monkey answers nothing unseen and loses no command (${lesson})`, async () => {
+      const page = await open(`${home}#run=${lesson}&lesson=1&seed=1`);
+      const { found, counts } = await letMonkeyLoose(page, 100 * MONKEY_SEED + lesson);
+      console.log(" ", counts);
+      assert.deepEqual(found, []);
+      assert.ok(counts.commands > 0, "the monkey has practised");
+      await page.close();
+    });
+  }
+
+  step("Kill stays Kill, Space then plays, and two nodes can be disconnected", async () => {
+    const page = await open(`${home}#run=cluster/sandbox&t=1`);
+    await select(page, "n1");
+    const place = await buttonNamed(page, "Kill").boundingBox();
+    await buttonNamed(page, "Kill").dblclick();
+    await page.keyboard.press(" ");
+    await page.waitForFunction(() => view.playing);
+    await page.evaluate(() => goToTime(9e6));
+    await drawn(page);
+    assert.deepEqual(await buttonNamed(page, "Kill").boundingBox(), place);
+    for (const name of ["n2", "n3"]) {
+      await select(page, name);
+      await drawn(page);
+      await buttonNamed(page, "Disconnect").click();
+    }
+    const verbs = (await commands(page)).map((line) => line.split(" ", 2).join(" "));
+    assert.deepEqual(verbs, ["kill n1", "cut n2", "cut n3"]);
+    await page.close();
+  });
+
+  step("a line survives a click, and a port or a paste begins one", async () => {
+    const page = await open(`${home}#run=cluster/sandbox&t=1`);
+    await page.keyboard.type("CLUSTER");
+    await select(page, "n2");
+    await page.keyboard.type(" MYID\n");
+    await page.locator("#speed").focus();
+    await page.keyboard.type("7002> PING");
+    await select(page, "n1");
+    await page.keyboard.press("Enter");
+    await select(page, "n4");
+    await page.evaluate(() => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData("text", "ROLE\n");
+      document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
+    });
+    await page.waitForFunction(() => view.info.actions.length === 3);
+    assert.deepEqual(await commands(page), ["n2> CLUSTER MYID", "n3> PING", "n4> ROLE"]);
+    await page.close();
+  });
+
+  for (const viewport of [PHONE, SMALL_PHONE]) {
+    for (const language of ["en", "zh"]) {
+      step(`everything is within reach on a phone (${viewport.width}, ${language})`, async () => {
+        const page = await open(`${home}#lang=${language}`, { viewport, hasTouch: true });
+        assert.deepEqual(await surveyPhone(page), []);
+        await page.close();
+      });
+    }
+  }
+}
