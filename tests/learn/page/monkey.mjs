@@ -49,7 +49,6 @@ function look() {
     card: targets("#lesson button"),
     stage: targets("button.actor, #node button, #transport button, #tabs button"),
     node: targets("#node button:enabled"),
-    branches: targets("#branches li > :first-child"),
     requests: window.requests.splice(0),
   };
 }
@@ -143,15 +142,10 @@ class Monkey {
     return [...inExercise, inExercise[0], restarts, ["double click", () => this.click(seen.card, [1, 2])]];
   }
 
-  /** Looks for lost commands in the branches, and behind undo or in the exercise that it has left. */
+  /** Returns whether one undo, or a return to the exercise, brings back these commands. */
   async recovers(commands, seen) {
-    const isBack = async () => hasAll((await this.read()).commands, commands);
-    for (const branch of seen.branches) {
-      await this.click([branch], [1]);
-      if (await isBack()) return true;
-    }
     await this.press(seen.isExercise ? "Control+z" : "Control+e");
-    return isBack();
+    return hasAll((await this.read()).commands, commands);
   }
 
   async judge(gesture, before, after) {
