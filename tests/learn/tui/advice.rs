@@ -20,7 +20,11 @@ fn number_after(text: &str, words: &str) -> Option<u64> {
 }
 
 fn lost(user: &Visitor) -> u64 {
-    number_after(user.screen().lines().next().expect("a header"), "lost ").unwrap_or(0)
+    let screen = user.screen();
+    let header = screen.lines().next().expect("a header");
+    // The short form is "lost 49".
+    let long = header.split_once(" writes lost").and_then(|(start, _)| start.rsplit(' ').next());
+    long.and_then(|number| number.parse().ok()).or(number_after(header, "lost ")).unwrap_or(0)
 }
 
 /// Types the steps of the plan, and checks that it keeps its promises. Returns the lines typed,
@@ -124,7 +128,8 @@ fn a_step_stays_open_while_its_command_fails() {
     // A connection that has subscribed refuses other commands.
     user.enter(&format!("{node}> HELLO 2")).enter(&format!("{node}> SUBSCRIBE news"));
     user.enter(step).sees(&format!("▶ {step}"));
-    user.enter(&format!("{node}> RESET")).enter(step).sees(&format!("✓ {step}"));
+    user.enter(&format!("{node}> RESET")).enter(step).sees_no(&format!("▶ {step}"));
+    user.sees("The plan as of");
 }
 
 #[test]
