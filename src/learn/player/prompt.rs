@@ -273,7 +273,7 @@ impl Prompt<'_> {
         let world = self.world();
         let request = action.request().unwrap_or_default();
         let is_segfault =
-            request.len() == 2 && request.join(" ").eq_ignore_ascii_case("debug segfault");
+            request.len() == 2 && request.join(" ").eq_ignore_ascii_case("DEBUG SEGFAULT");
         let Some(node) = addressee(action, &world.plan) else { return Ok(None) };
         let spec = &world.plan.nodes[node];
         let is_allowed = spec.conf.value("enable-debug-command").is_some_and(|it| it != "no");

@@ -75,9 +75,9 @@ impl Session {
         })
     }
 
-    fn program_reply(&self, word: ProgramWord) -> Value {
+    fn program_reply(&self, typed: ProgramWord) -> Value {
         let lang = self.lang;
-        match word {
+        match typed {
             ProgramWord::Lessons => json!({"lessons": true}),
             ProgramWord::Sandbox(name) => json!({"open": name}),
             ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != lang}),

@@ -42,7 +42,7 @@ const EXEMPT_CALLS: &[&str] = &[
     "unreachable!",
 ];
 /// Identifiers that are translated where they are shown, and texts that only the command line
-/// prints.
+/// or the real redis-cli prints.
 const EXEMPT_TEXTS: &[&str] = &[
     "cannot take over",
     "manual failover",
@@ -52,6 +52,7 @@ const EXEMPT_TEXTS: &[&str] = &[
     "election delay",
     "clock is off by",
     "shift tab",
+    "Error: Server closed the connection",
     "`{text}` is too far away",
 ];
 
