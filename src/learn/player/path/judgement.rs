@@ -108,7 +108,7 @@ fn solution_passes_from(assignment: &Assignment, start: Dur) -> bool {
 }
 
 /// A command of an answer, and what has come of it.
-struct TypedCommand {
+struct TriedCommand {
     at: Dur,
     /// In lower case.
     line: String,
@@ -125,8 +125,8 @@ fn find_mistake(
     check: &CheckResult,
 ) -> Option<usize> {
     let mistakes = &assignment.exercise.mistakes;
-    let typed = typed_commands(assignment, answer, check.checked_at);
-    let is_made_in = |typed: &[TypedCommand], mistake: &Mistake| {
+    let typed = tried_commands(assignment, answer, check.checked_at);
+    let is_made_in = |typed: &[TriedCommand], mistake: &Mistake| {
         let Some(at) = time_of_mistake(assignment, mistake, typed) else { return false };
         let expected = assignment.check(&mistake.steps, Dur::ZERO);
         expected.iter().zip(&check.results).all(|(a, b)| a.ok == b.ok)
@@ -146,11 +146,11 @@ fn find_mistake(
 fn time_of_mistake(
     assignment: &Assignment,
     mistake: &Mistake,
-    typed: &[TypedCommand],
+    typed: &[TriedCommand],
 ) -> Option<Dur> {
     let like = mistake.like.as_deref().map(str::to_lowercase);
-    let time_of = |part: &str, model: Option<&TypedCommand>| {
-        let is_alike = |it: &&TypedCommand| {
+    let time_of = |part: &str, model: Option<&TriedCommand>| {
+        let is_alike = |it: &&TriedCommand| {
             let has_text = if like.is_some() { it.line.contains(part) } else { it.line == part };
             has_text && model.is_none_or(|model| it.has_outcome_of(model))
         };
@@ -158,7 +158,7 @@ fn time_of_mistake(
     };
     // The run of the mistake is needed only if the text fits.
     time_of(&like.clone().unwrap_or(line_of(mistake.steps.first()?)), None)?;
-    let models = typed_commands(assignment, &mistake.steps, assignment.exercise.end);
+    let models = tried_commands(assignment, &mistake.steps, assignment.exercise.end);
     if let Some(like) = &like {
         return time_of(like, models.iter().find(|model| model.line.contains(like)));
     }
@@ -170,14 +170,14 @@ fn line_of(step: &Step) -> String {
     steps::line(&step.action).to_lowercase()
 }
 
-impl TypedCommand {
+impl TriedCommand {
     /// A command that was only sent to the wrong node is like one that was accepted.
-    fn has_outcome_of(&self, model: &TypedCommand) -> bool {
+    fn has_outcome_of(&self, model: &TriedCommand) -> bool {
         self.error == model.error || model.error.is_none() && self.error.as_deref() == Some("MOVED")
     }
 }
 
-fn typed_commands(assignment: &Assignment, answer: &[Step], end: Dur) -> Vec<TypedCommand> {
+fn tried_commands(assignment: &Assignment, answer: &[Step], end: Dur) -> Vec<TriedCommand> {
     let mut timeline =
         Timeline::new(Arc::clone(&assignment.plan), assignment.seed, Level::Headline);
     if answer.is_empty() || !timeline.run_until_formed() {
@@ -191,7 +191,7 @@ fn typed_commands(assignment: &Assignment, answer: &[Step], end: Dur) -> Vec<Typ
     }
     timeline.seek((formed + end).max(timeline.now()));
     let own = exchanges(&timeline, Lang::En).into_iter().filter(|it| it.by_user);
-    let command = |(step, exchange): (&Step, CommandExchange)| TypedCommand {
+    let command = |(step, exchange): (&Step, CommandExchange)| TriedCommand {
         at: step.at,
         line: line_of(step),
         error: error_code(&exchange),
