@@ -1,16 +1,12 @@
-//! `grep`, for the patterns that can be written as Redis's glob patterns.
+//! `grep`, with its usual options.
+
+use regex_lite::{Regex, RegexBuilder, escape};
 
 use engine::base::{Error, error};
-use engine::resp::glob_match;
-
-/// Matches a character that is not part of a word.
-const WORD_BORDER: &str = "[^a-zA-Z0-9_]";
 
 #[derive(Clone, Default)]
 pub(super) struct Grep {
-    /// They are matched against a line between two line breaks, which `^` and `$` represent.
-    globs: Vec<String>,
-    ignores_case: bool,
+    patterns: Vec<Regex>,
     is_inverted: bool,
     counts: bool,
     lines_before: usize,
@@ -51,21 +47,25 @@ impl Grep {
         {
             return Err(usage());
         }
-        grep.ignores_case = flags.contains('i');
         grep.is_inverted = flags.contains('v');
         grep.counts = flags.contains('c');
-        let border = if flags.contains('w') { WORD_BORDER } else { "" };
+        let border = if flags.contains('w') { r"\b" } else { "" };
         for pattern in patterns {
-            let globs = if program == "fgrep" || flags.contains('F') {
-                vec![pattern.chars().flat_map(|c| ['\\', c]).collect()]
+            let extended = if program == "fgrep" || flags.contains('F') {
+                escape(pattern)
+            } else if program == "egrep" || flags.contains('E') {
+                pattern.into()
             } else {
-                as_globs(pattern, program == "egrep" || flags.contains('E'))?
+                as_extended(pattern)
             };
-            for glob in globs {
-                let before = if glob.starts_with('\n') { "" } else { border };
-                let after = if glob.ends_with('\n') { "" } else { border };
-                grep.globs.push(format!("*{before}{glob}{after}*"));
-            }
+            let mut regex = RegexBuilder::new(&format!("{border}(?:{extended}){border}"));
+            let regex = regex.case_insensitive(flags.contains('i')).build().map_err(|_| {
+                error!(
+                    "`{pattern}` is not a regular expression. `grep -F` looks for plain text.",
+                    "`{pattern}` 不是正则表达式。要查找普通文本，请用 `grep -F`。"
+                )
+            })?;
+            grep.patterns.push(regex);
         }
         Ok(grep)
     }
@@ -80,10 +80,7 @@ impl Grep {
     }
 
     fn selects(&self, line: &str) -> bool {
-        let line = format!("\n{line}\n");
-        let matches =
-            |glob: &String| glob_match(glob.as_bytes(), line.as_bytes(), self.ignores_case);
-        self.globs.iter().any(matches) != self.is_inverted
+        self.patterns.iter().any(|pattern| pattern.is_match(line)) != self.is_inverted
     }
 
     pub fn apply(&self, lines: Vec<String>) -> Vec<String> {
@@ -109,59 +106,24 @@ fn usage() -> Error {
     )
 }
 
-/// Translates a regular expression into one glob for each of its alternatives.
-fn as_globs(pattern: &str, is_extended: bool) -> Result<Vec<String>, Error> {
-    let alternatives = if !is_extended {
-        Vec::from_iter(pattern.split("\\|").map(String::from))
-    } else if let Some((before, rest)) = pattern.split_once('(')
-        && let Some((group, after)) = rest.split_once(')')
-    {
-        Vec::from_iter(group.split('|').map(|choice| format!("{before}{choice}{after}")))
-    } else {
-        Vec::from_iter(pattern.split('|').map(String::from))
-    };
-    let globs: Option<Vec<String>> =
-        alternatives.iter().map(|it| as_glob(it, is_extended)).collect();
-    globs.ok_or_else(|| {
-        error!(
-            "This grep cannot match `{pattern}`. It knows ^, $, ., .*, [a-z] and alternatives.",
-            "这里的 grep 不支持 `{pattern}`，只支持 ^、$、.、.*、[a-z] 和多选一。"
-        )
-    })
-}
-
-fn as_glob(pattern: &str, is_extended: bool) -> Option<String> {
-    const EXTENDED_SIGNS: &str = "+?(){}|";
-    let mut glob = String::new();
-    let mut chars = pattern.chars().peekable();
+/// In a basic regular expression, some operators need a backslash, and are text without one.
+fn as_extended(basic: &str) -> String {
+    const OPERATORS: &str = "+?(){}|";
+    let mut extended = String::new();
+    let mut chars = basic.chars();
     while let Some(c) = chars.next() {
-        match c {
-            '^' if glob.is_empty() => glob.push('\n'),
-            '$' if chars.peek().is_none() => glob.push('\n'),
-            '.' if chars.next_if_eq(&'*').is_some() => glob.push('*'),
-            '.' => glob += "[^\n]",
-            '[' => {
-                let class = String::from_iter(chars.by_ref().take_while(|&c| c != ']'));
-                if class.contains('[') {
-                    return None;
-                }
-                glob += &format!(
-                    "[{}]",
-                    class.replacen('^', "^\n", usize::from(class.starts_with('^')))
-                );
+        if OPERATORS.contains(c) {
+            extended.push('\\');
+        } else if c == '\\'
+            && let Some(escaped) = chars.next()
+        {
+            if !OPERATORS.contains(escaped) {
+                extended.push(c);
             }
-            '\\' => {
-                let escaped = chars.next()?;
-                let is_operator = !is_extended && EXTENDED_SIGNS.contains(escaped);
-                if is_operator || escaped.is_alphanumeric() || matches!(escaped, '<' | '>') {
-                    return None;
-                }
-                glob.extend(['\\', escaped]);
-            }
-            '*' => return None,
-            _ if is_extended && EXTENDED_SIGNS.contains(c) => return None,
-            _ => glob.extend(['\\', c]),
+            extended.push(escaped);
+            continue;
         }
+        extended.push(c);
     }
-    Some(glob)
+    extended
 }

@@ -183,6 +183,7 @@ mod tests {
             ("grep -E '^(7|M.*x)$'", "7,Master_x"),
             ("grep '7\\|\\.'", "7,a.b 中"),
             ("grep '7|M'", ""),
+            ("grep -E '^[a-z]+$'", "master"),
             ("head -2 | sort", "7,master"),
             ("tail -n 1", "Master_x"),
             ("tail -n +5", "Master_x"),
@@ -194,7 +195,7 @@ mod tests {
     #[test]
     fn refuses_what_it_would_get_wrong() {
         for pipes in
-            ["grep", "grep -o a", "grep -E 'a+'", "grep a b", "head -n -1", "wc", "sort -r", ""]
+            ["grep", "grep -o a", "grep -E '(a'", "grep a b", "head -n -1", "wc", "sort -r", ""]
         {
             assert!(output(pipes).is_err(), "{pipes}");
         }
