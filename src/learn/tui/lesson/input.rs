@@ -78,11 +78,7 @@ impl LessonPlayer {
             }
             Action::Proceed => self.enter(),
             Action::PlayPause if self.is_at_stop() => self.enter(),
-            Action::Close if is_question && !self.model.has_something_open() => {
-                if !self.ignores_repeat() {
-                    self.press(LessonInput::Skip);
-                }
-            }
+            Action::Close if is_question && !self.model.has_something_open() => self.skip(),
             Action::Back if !is_exercise => self.back(),
             Action::Forward if !is_exercise => self.enter(),
             // Presentation clickers send PgDn and PgUp.
@@ -96,6 +92,12 @@ impl LessonPlayer {
             Action::Save if self.card.report.is_some() => self.save_report(),
             _ if self.allows(action) => self.send_to_model(key),
             _ => {}
+        }
+    }
+
+    fn skip(&mut self) {
+        if !self.ignores_repeat() {
+            self.press(LessonInput::Skip);
         }
     }
 
