@@ -132,9 +132,9 @@ mod tests {
 
     #[test]
     fn drops_only_branches_whose_actions_another_one_has() {
-        let forwards = pause_at(1..=12);
+        let forwards = pause_at(11..=22);
         assert_eq!(forwards.len(), MAX_BRANCHES);
-        assert!(forwards[0].is_empty() && forwards[1] == [1, 2, 3, 4, 5], "{forwards:?}");
-        assert_eq!(pause_at((1..=12).rev()).concat(), Vec::from_iter((1..=12).rev()));
+        assert!(forwards[0].is_empty() && forwards[1] == [11, 12, 13, 14, 15], "{forwards:?}");
+        assert_eq!(pause_at((11..=22).rev()).concat(), Vec::from_iter((11..=22).rev()));
     }
 }

@@ -15,9 +15,9 @@ const OPERATORS: [&str; 9] = ["&", "&&", ";", "<", ">", ">>", "2>&1", "2>/dev/nu
 /// Those of them that change nothing here.
 const HARMLESS_OPERATORS: [&str; 5] = ["&", ";", "2>&1", "2>/dev/null", ">/dev/null"];
 /// The commands that end in any number of keys, values or patterns.
-const TAKE_LISTS: &str = "acl del eval evalsha exists geoadd hdel hmget hmset hscan hset lpush \
-    lpushx mget mset msetnx pfadd psubscribe rpush rpushx sadd scan smismember sort sort_ro srem \
-    sscan subscribe unlink xadd xreadgroup zadd zrem zscan";
+const TAKE_LISTS: &str = "acl del eval evalsha exists hdel hmget hmset hscan hset lpush lpushx \
+    mget mset msetnx psubscribe rpush rpushx sadd scan smismember sort sort_ro srem sscan \
+    subscribe unlink zadd zrem zscan";
 /// A command's name is among this many first words of a line.
 const LEADING_WORDS: usize = 10;
 
@@ -229,7 +229,7 @@ impl Grammar {
         if before.ends_with("  ") {
             return false;
         }
-        self.takes_list && (!is_shell || word.starts_with('#') || rest == ">")
+        self.takes_list && (!is_shell || word.starts_with('#'))
     }
 }
 
@@ -334,7 +334,6 @@ mod tests {
             "redis-cli set a \"b # c | grep d\"",
             "redis-cli set a b#c|d",
             "redis-cli set color #fff",
-            "redis-cli xreadgroup group g c streams s >",
             "name cut & heal # twice",
         ] {
             assert_eq!(command(line), line);

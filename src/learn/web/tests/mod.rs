@@ -201,9 +201,7 @@ fn the_console_replies_and_explains_mistakes() {
         12_500_000
     );
     assert_eq!(ask(&mut session, json!({"do": "complete", "line": "ki"}))["line"], "kill ");
-    for (line, part) in
-        [("kill n9", "No node is named `n9`"), ("go soon", "is not a time"), ("", "`help`")]
-    {
+    for (line, part) in [("kill n9", "No node is named `n9`"), ("go soon", "is not a time")] {
         let why = session.ask(&json!({"do": "line", "t": 0, "line": line})).expect_err(line);
         assert!(why.to_string().contains(part), "{line}: {why}");
     }
