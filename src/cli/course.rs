@@ -18,7 +18,7 @@ pub(super) fn are_names(words: &[PathBuf]) -> bool {
         let text = word.to_string_lossy();
         let is_path = text == "-" || text.ends_with(".toml") || text.contains('/');
         let is_lesson = library::find(&text).is_some_and(|path| path.starts_with("@/lessons/"));
-        is_path || is_lesson || word.is_file()
+        is_path || is_lesson || word.exists() && !word.is_dir()
     };
     !words.is_empty() && words.iter().all(is_name)
 }
