@@ -86,7 +86,13 @@ fn list_place(place: &str, world: &World, lang: Lang) -> Result<Vec<String>, Err
             }
         }
     }
-    if lines.is_empty() {
+    if lines.is_empty() && place == "/" {
+        lines.push(tr!(
+            lang,
+            "(you have no files yet; `ls n1` lists those of a node)",
+            "（你还没有文件；`ls n1` 可以列出节点的文件）"
+        ));
+    } else if lines.is_empty() {
         lines.push(localized("(no files)", "（没有文件）").get(lang).into());
     }
     Ok(lines)

@@ -110,7 +110,7 @@ export function attemptSteps(step, home) {
     await click(page, "button:text-is('start over')");
     await reload(page);
     assert.deepEqual(await lines(page), []);
-    await click(page, "button:text-is('bring your commands back')");
+    await click(page, "button:text-is('restore earlier commands')");
     assert.deepEqual(await lines(page), ["n2> SET a 1"]);
 
     await page.goto(`${exercise}&do=3+n1>+PING&t=4`);

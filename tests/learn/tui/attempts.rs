@@ -192,7 +192,7 @@ fn undo_brings_back_the_commands() {
     let home = Home::new();
     let mut program = home.start_small();
     let typed = program.ctrl('e').run("n1> SET b 1").run("n1> GET b").commands();
-    assert!(program.ctrl('e').sees("bring your commands back").commands().is_empty());
+    assert!(program.ctrl('e').sees("restore earlier commands").commands().is_empty());
     let mut program = home.start_small();
     assert_eq!(program.run("undo").commands(), typed);
     assert!(program.go_to("A solution to type").commands().is_empty());

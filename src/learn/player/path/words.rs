@@ -44,7 +44,7 @@ localized! {
     GET_SOLUTION: "see the solution", "看答案";
     GIVE_UP: "go on unsolved", "跳过练习";
     START_OVER: "start over", "重新开始";
-    RESTORE: "bring your commands back", "恢复之前的命令";
+    RESTORE: "restore earlier commands", "恢复之前的命令";
     RESTART: "start the lesson again", "重学这一课";
     NEW_INCIDENT: "new incident", "换一次事故";
     OTHER_ATTEMPT: "back to your last attempt", "回到上次的进度";
