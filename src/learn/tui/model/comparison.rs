@@ -144,6 +144,10 @@ impl Model {
             Some(action @ (Action::Help | Action::Quit | Action::Slower | Action::Faster)) => {
                 self.run_shortcut(action);
             }
+            None if keys::typed_char(key).is_some_and(|c| !matches!(c, '1' | '2')) => {
+                self.leave_comparison();
+                self.prompt_key(key);
+            }
             _ if !comparison.is_ready() => {}
             Some(Action::PlayPause) if self.playing => self.playing = false,
             Some(Action::PlayPause) => {
@@ -162,10 +166,6 @@ impl Model {
             Some(Action::End) => self.seek(self.end()),
             _ if key.code == KeyCode::Char('1') => self.open_run(0),
             _ if key.code == KeyCode::Char('2') => self.open_run(1),
-            _ if keys::typed_char(key).is_some() => {
-                self.leave_comparison();
-                self.prompt_key(key);
-            }
             _ => self.notify(localized(
                 "Press 1 or 2 to open a run first.",
                 "请先按 1 或 2 打开其中一次运行。",
