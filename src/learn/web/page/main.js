@@ -383,6 +383,8 @@ new ResizeObserver(redraw).observe($("stage"));
       note(why, true);
     }
   }
+  // The exam has drawn its seed, which a reload must not draw again.
+  if (view.info?.teaches) await remember();
   if (options.has("list")) await showMatches(options.get("list") ?? "");
   if (!view.live) $("wait").hidden = true;
   addEventListener("popstate", ({ state }) => {
