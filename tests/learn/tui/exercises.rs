@@ -161,6 +161,9 @@ fn solve((exercise, clock): (Exercise, Clock)) -> Option<String> {
     let mut card = learner.check();
     if clock != Clock::Start && card.contains(TOO_LATE) {
         learner.press_enter();
+        if card.contains("go back to the start") {
+            learner.enter_solution();
+        }
         card = learner.check();
     }
     (!learner.player.has_passed()).then(|| format!("{exercise:?} {clock:?}: {card}"))

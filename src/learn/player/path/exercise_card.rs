@@ -107,8 +107,8 @@ impl LessonPath {
         if let Some(comment) = self.comment_on_failure(outcome, attempt, lang) {
             card.text(&comment, Ink::Voice);
         }
-        let enter = if outcome.in_time.is_some() {
-            words::GO_BACK
+        let enter = if let Some(steps) = &outcome.in_time {
+            if steps.is_empty() { words::BACK_TO_START } else { words::GO_BACK }
         } else if attempt.actions.is_empty() {
             words::CONTINUE
         } else {
@@ -130,8 +130,8 @@ impl LessonPath {
         attempt: ExerciseAttempt<'_>,
         lang: Lang,
     ) -> Option<String> {
-        let comment = if outcome.in_time.is_some() {
-            words::TOO_LATE.get(lang)
+        let comment = if let Some(steps) = &outcome.in_time {
+            if steps.is_empty() { words::BEGAN_TOO_LATE } else { words::TOO_LATE }.get(lang)
         } else if let Some(mistake) = outcome.mistake {
             self.assignment.exercise.mistakes[mistake].why.get(lang)
         } else if outcome.is_harmful() {

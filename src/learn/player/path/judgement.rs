@@ -25,6 +25,7 @@ pub(super) struct CheckResult {
     /// The goals without the learner's actions, if the learner has met them.
     pub baseline: Vec<GoalResult>,
     /// The learner's commands at earlier times, if they fail only because they came too late.
+    /// Empty if they fail at any time, but began too late even for the solution.
     pub in_time: Option<Vec<Step>>,
     /// The index of the mistake that the learner has made.
     pub mistake: Option<usize>,
@@ -67,7 +68,10 @@ pub(super) fn judge(
         return check;
     }
     check.in_time = earlier_answer_that_passes(assignment, &answer);
-    if check.in_time.is_none() {
+    let began_too_late = |first: &Step| !solution_passes_from(assignment, first.at);
+    if check.in_time.is_none() && answer.first().is_some_and(began_too_late) {
+        check.in_time = Some(Vec::new());
+    } else if check.in_time.is_none() {
         check.mistake = find_mistake(assignment, &answer, earlier, &check);
         check.is_out_of_time = !solution_passes_from(assignment, attempt.now);
     }

@@ -39,6 +39,7 @@ localized! {
     TRY_ANOTHER: "try another fix", "换一种改法";
     TRY_AGAIN: "add to your commands", "接着操作";
     GO_BACK: "go back, and run them in time", "回到开头，及时执行";
+    BACK_TO_START: "go back to the start", "回到开头";
     CHECK: "check", "检查";
     GET_HINT: "get a hint", "看提示";
     GET_SOLUTION: "see the solution", "看答案";
@@ -66,6 +67,8 @@ localized! {
     TOO_LATE: "Your commands are right, but they came too late. At the start of the exercise, they \
         solve it.",
         "命令是对的，但来得太晚了。同样的命令在练习开始时执行，就能完成练习。";
+    BEGAN_TOO_LATE: "Your commands came too late. At that time, even the solution would fail.",
+        "命令来得太晚了。在那个时刻，连参考答案也来不及。";
     OUT_OF_TIME: "By now, even the solution would fail. Start over to turn back the clock.",
         "到了这个时刻，连参考答案也来不及了。请重新开始，让时间回到起点。";
     STILL_COUNT: "Your commands so far still count, unless you start over.",
