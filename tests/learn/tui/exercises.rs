@@ -159,9 +159,10 @@ fn solve((exercise, clock): (Exercise, Clock)) -> Option<String> {
     let mut learner = Learner::at(exercise, clock);
     learner.enter_solution();
     let mut card = learner.check();
-    if clock != Clock::Start && card.contains(TOO_LATE) {
+    let began_too_late = card.contains("You began too late");
+    if clock != Clock::Start && (began_too_late || card.contains(TOO_LATE)) {
         learner.press_enter();
-        if card.contains("go back to the start") {
+        if began_too_late {
             learner.enter_solution();
         }
         card = learner.check();

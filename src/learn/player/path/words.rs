@@ -67,8 +67,8 @@ localized! {
     TOO_LATE: "Your commands are right, but they came too late. At the start of the exercise, they \
         solve it.",
         "命令是对的，但来得太晚了。同样的命令在练习开始时执行，就能完成练习。";
-    BEGAN_TOO_LATE: "Your commands came too late. At that time, even the solution would fail.",
-        "命令来得太晚了。在那个时刻，连参考答案也来不及。";
+    BEGAN_TOO_LATE: "You began too late. At that time, even the solution would fail.",
+        "开始得太晚了。在那个时刻，连参考答案也来不及。";
     OUT_OF_TIME: "By now, even the solution would fail. Start over to turn back the clock.",
         "到了这个时刻，连参考答案也来不及了。请重新开始，让时间回到起点。";
     STILL_COUNT: "Your commands so far still count, unless you start over.",
