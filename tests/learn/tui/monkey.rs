@@ -38,7 +38,8 @@ fn is_in_exercise(learner: &Learner) -> bool {
 
 fn random_input(rng: &mut Rng, learner: &Learner) -> Event {
     let click = |column: u32, row: u32| {
-        let (kind, modifiers) = (MouseEventKind::Down(MouseButton::Left), KeyModifiers::NONE);
+        let kind = MouseEventKind::Down(MouseButton::Left);
+        let modifiers = KeyModifiers::NONE;
         Event::Mouse(MouseEvent { kind, column: column as u16, row: row as u16, modifiers })
     };
     match rng.below(12) {

@@ -28,7 +28,8 @@ impl LessonPath {
     /// Goes on with the latest attempt that has this path's seed. After a finished one, a new
     /// attempt begins, unless the exercise of an ordinary lesson is still to be solved.
     pub fn open(&mut self, attempts: &Attempts) {
-        let (lesson, seed) = (self.attempt.lesson.clone(), self.seed());
+        let lesson = self.attempt.lesson.clone();
+        let seed = self.seed();
         let latest = attempts.at(&lesson).find(|attempt| attempt.seed == seed);
         self.note_others(attempts);
         self.stored.own = latest.cloned();

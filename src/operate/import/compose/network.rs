@@ -139,7 +139,8 @@ pub(super) fn defects(deployment: &ComposeDeployment<'_>) -> Vec<Defect> {
             && let Some(from) =
                 callers.iter().find(|it| it.port == Some(port) && it.namespace() != to.namespace())
         {
-            let (sentinel, peer) = (from.host.clone(), to.host.clone());
+            let sentinel = from.host.clone();
+            let peer = to.host.clone();
             defects.push(Defect::TakesItselfForPeer { sentinel, peer, port });
         }
         // Any other address may lead to a published port.
