@@ -107,6 +107,9 @@ fn pages_may_be_empty_and_come_from_several_nodes() {
 fn pages_with_keys_that_could_be_cursors_are_refused() {
     assert_keys(b"0\nb\n3\n1\n2\n", &["b", "3", "1", "2"]);
     assert_keys(b"2\nb\n100001\n1\nc\n0\na\n", &["b", "100001", "c", "a"]);
+    let out = with_input(&["--keys", "-"], b"2\nb\nd\ng\n1\nc\ne\nf\n0\n6\na\n");
+    let text = [out.stdout, out.stderr].concat();
+    assert!(String::from_utf8_lossy(&text).contains("small numbers (1) count as keys"));
     let out = with_input(&["--keys", "-"], b"2\nb\nd\ng\n1\nc\ne\nf\n0\n6\n5\n7\na\n");
     assert_eq!(out.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&out.stderr).contains("3 keys that cannot be told"));

@@ -238,7 +238,8 @@ pub fn count_pages(
         at += line.len() as u64;
         line.clear();
     }
-    if rivals > MAX_RIVALS && pages.count > 1 && !pages.is_by_slot {
+    let is_in_doubt = pages.count > 1 && !pages.is_by_slot;
+    if rivals > MAX_RIVALS && is_in_doubt {
         return Err(wrong_file::refusal(tr!(
             "these replies to SCAN have {rivals} keys that cannot be told from cursors: \
              `redis-cli --scan` lists the keys alone",
@@ -250,6 +251,14 @@ pub fn count_pages(
         "按 SCAN 的响应读取，不含游标（{} 个）；--raw 会把每一行当作一个键",
         pages.count
     ));
+    if rivals > 0 && is_in_doubt {
+        counted.notes.push(tr!(
+            "small numbers ({rivals}) count as keys, but a pipe does not show which numbers are \
+             cursors; `redis-cli --scan` prints none",
+            "较小的数字（{rivals} 个）算作键，但管道输出无法表明哪些数字是游标；\
+             `redis-cli --scan` 不会输出游标"
+        ));
+    }
     Ok(counted)
 }
 
