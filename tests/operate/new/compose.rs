@@ -247,7 +247,7 @@ fn finds_the_nodes_of_a_cluster_by_name_address_and_published_port() {
 "
         ));
         output.has(&["The servers of r7.", "masters = 3"]);
-        assert_eq!(hosts(&printed(&output)), ["r6", "r5", "r4", "r3", "r2", "r1"], "{address}");
+        assert_eq!(hosts(&printed(&output)), ["r6", "r5", "r4", "r2", "r1", "r3"], "{address}");
     }
     let output = from(&nodes);
     output.has(&["The cluster has 3 masters. The file does not say how it is created."]);

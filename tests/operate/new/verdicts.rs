@@ -12,7 +12,7 @@ use crate::support::program::{Output, output, program};
 const PROJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/new/projects");
 
 /// The projects whose mistake is simulated, with words of its cause.
-const SIMULATED: [(&str, &str); 23] = [
+const SIMULATED: [(&str, &str); 25] = [
     ("acl-no-channels", "does not allow `subscribe __sentinel__:hello` to s1's user `watcher`"),
     ("aclfile-default-off", "wants another password (`sentinel auth-pass`)"),
     ("announce-loopback", "n2 announces 127.0.0.1"),
@@ -21,12 +21,14 @@ const SIMULATED: [(&str, &str); 23] = [
     ("bitnami-sentinel-password", "wants another password (`sentinel auth-pass`)"),
     ("cluster-announce-loopback", "n1 announces 127.0.0.1"),
     ("cluster-no-masterauth", "its masterauth is not the requirepass of n1"),
+    ("cluster-one-masterauth", "its masterauth is not the requirepass of n1"),
     ("copied-myid", "have the same myid"),
     ("default-user-no-channels", "`subscribe __sentinel__:hello` to s1's user `default`"),
     ("monitor-loopback", "the loopback address of its own machine"),
     ("monitor-replica", "is a replica"),
     ("no-masterauth", "its masterauth is not the requirepass of n1"),
     ("part-auth-pass", "s3 cannot reach n1, which wants another password"),
+    ("part-cluster-masterauth", "its masterauth is not the requirepass of n2"),
     ("part-masterauth", "its masterauth is not the requirepass of n1"),
     ("protected-mode", "n1, which is in protected mode"),
     ("renamed-config", "not allow the sentinels to use CONFIG"),

@@ -16,7 +16,7 @@ use engine::base::{Error, tr};
 pub(super) struct ComposeDeployment<'a> {
     /// The number of masters of a cluster.
     pub masters: Option<usize>,
-    /// Masters first.
+    /// Masters first, then the first replica of each, and so on.
     pub nodes: Vec<ServerCopy<'a>>,
     /// Each sentinel, with its name for the master if that is known.
     pub sentinels: Vec<(ServerCopy<'a>, Option<&'a str>)>,
@@ -39,6 +39,30 @@ pub(super) struct Announcement<'a> {
 impl<'a> ComposeDeployment<'a> {
     pub fn processes(&self) -> impl Iterator<Item = &ServerCopy<'a>> {
         self.nodes.iter().chain(self.sentinels.iter().map(|(process, _)| process))
+    }
+
+    /// Puts the replicas where `redis-cli --cluster create` does. It moves the first one to the
+    /// end, and gives each master all its replicas in turn. If nodes share an address, it goes on
+    /// to swap them at random.
+    pub fn pair_like_redis_cli(&mut self) {
+        let Some(masters) = self.masters.filter(|&count| count < self.nodes.len()) else { return };
+        let machines = BTreeSet::from_iter(self.nodes.iter().map(ServerCopy::namespace));
+        if machines.len() < self.nodes.len() {
+            self.remarks.assume(tr!(
+                "Replicas are assigned to masters in order. redis-cli may pair them differently.",
+                "从节点按顺序分配给主节点，redis-cli 的分配可能不同。"
+            ));
+            return;
+        }
+        let mut replicas = self.nodes.split_off(masters);
+        replicas.rotate_left(1);
+        let per_master = replicas.len() / masters;
+        for rank in 0..per_master {
+            for master in 0..masters {
+                self.nodes.push(replicas[master * per_master + rank].clone());
+            }
+        }
+        self.nodes.extend_from_slice(&replicas[masters * per_master..]);
     }
 
     /// Returns what a process announces, or `None` if no other process has to discover it.

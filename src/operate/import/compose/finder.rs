@@ -99,6 +99,7 @@ impl<'a> Finder<'a> {
             self.guessed_cluster(creation)?
         };
         cluster.helpers.push(creator);
+        cluster.pair_like_redis_cli();
         Some(cluster)
     }
 

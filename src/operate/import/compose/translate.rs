@@ -213,12 +213,6 @@ fn note_simplifications(deployment: &ComposeDeployment<'_>, remarks: &mut Remark
             "{host} 崩溃后 Docker 会重启它，而在场景中它不会恢复。"
         ));
     }
-    if deployment.masters.is_some_and(|masters| deployment.nodes.len() > masters) {
-        remarks.assume(tr!(
-            "Replicas are assigned to masters in order. redis-cli may pair them differently.",
-            "从节点按顺序分配给主节点，redis-cli 的分配可能不同。"
-        ));
-    }
     for process in deployment.processes() {
         let announced = deployment.announcement(process).and_then(|it| it.host);
         let own = &process.container.service.addresses;
