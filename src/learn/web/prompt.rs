@@ -48,11 +48,11 @@ impl Session {
             LineOutcome::Nothing => json!({}),
             LineOutcome::Note(note) => json!({"note": note}),
             LineOutcome::Unfinished(beginning) => json!({"unfinished": beginning}),
-            LineOutcome::Program(word) => self.program_reply(word),
+            LineOutcome::Program(word) => self.program_reply(word, line),
             LineOutcome::Undo => json!({"undo": true}),
             LineOutcome::Advise => self.advise(t)?,
             LineOutcome::Coach(line) => self.ask_coach(t, &line)?,
-            LineOutcome::Print(lines) => json!({"print": lines.join("\n")}),
+            LineOutcome::Print(lines) => json!({"typed": line, "print": lines.join("\n")}),
             LineOutcome::Connect { node, note } => json!({"note": note, "select": node}),
             LineOutcome::NodesAdded { scenario, note } => {
                 self.scenario = *scenario;
@@ -75,9 +75,9 @@ impl Session {
         })
     }
 
-    fn program_reply(&self, typed: ProgramWord) -> Value {
+    fn program_reply(&self, word: ProgramWord, line: &str) -> Value {
         let lang = self.lang;
-        match typed {
+        match word {
             ProgramWord::Lessons => json!({"lessons": true}),
             ProgramWord::Sandbox(name) => json!({"open": name}),
             ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != lang}),
@@ -89,7 +89,7 @@ impl Session {
                 for term in GLOSSARY {
                     text += &format!("{}\n  {}\n", term.word.get(lang), term.meaning.get(lang));
                 }
-                json!({"print": text})
+                json!({"typed": line, "print": text})
             }
         }
     }

@@ -5,12 +5,14 @@ const consoleInput = /** @type {HTMLInputElement} */ (inside($("console"), "inpu
 const historyBox = /** @type {HTMLDetailsElement} */ (inside($("console"), "details"));
 /** The lines that were typed, and the index of the one that the arrow keys have recalled. */
 const typed = { lines: /** @type {string[]} */ ([]), at: 0 };
-/** Output that is not part of the run, such as the help. */
+/** Output that is not part of the run, such as the help, and the line that asked for it. */
 let printed = "";
+let printedBy = "";
 
 /** Shows output that is not part of the run. @param {string} text */
-function printText(text) {
+function printText(text, line = "") {
   printed = text;
+  printedBy = line;
   historyBox.open = text !== "";
   redraw();
 }
@@ -42,9 +44,9 @@ function drawConsole() {
   if (historyBox.hidden || !historyBox.open) return;
   const lines = ask({ do: "console", t: Math.floor(t) });
   const pre = inside(historyBox, "pre");
-  const hasChanged = render(pre, [lines, printed], () => [
+  const hasChanged = render(pre, [lines, printed, printedBy], () => [
     ...lines.map(([isTyped, text]) => el("div", { className: isTyped ? "mine" : "" }, text)),
-    el("div", {}, ...printed.split("\n").map(printedRow)),
+    el("div", {}, el("div", { className: "mine" }, printedBy), ...printed.split("\n").map(printedRow)),
   ]);
   // The help is read from its top.
   if (hasChanged) reveal(pre, /** @type {Element} */ (pre.lastElementChild));

@@ -372,7 +372,7 @@ async function perform(line) {
   note(answer.note ?? "");
   // Links need the scenario with the new node, and the hosts after it have new numbers.
   if (answer.added) Object.assign(view, { text: answer.added.text, as: -1 });
-  printText(answer.print ?? "");
+  printText(answer.print ?? "", answer.typed);
   if (answer.select != null) select(answer.select);
   if (answer.info) continueFrom(answer.info);
   if (answer.done != null && !view.playing) waitFor(answer.done);

@@ -68,6 +68,8 @@ interface LineResult {
   select?: NodeIndex;
   save?: string;
   print?: string;
+  /** The line that has printed it, without its passwords. */
+  typed?: string;
   /** Whether the frames now have a menu. */
   menu?: boolean;
   /** The reader's run is now compared with one that has the same faults and one change. */
