@@ -157,10 +157,13 @@ function drawLesson() {
   document.body.classList.toggle("teaches", card !== null);
   document.body.classList.toggle("acting", isFree());
   drawTerms();
-  if (!card) return;
+  const body = inside(box, ".body");
+  if (!card) {
+    if (render(body, null, () => [])) put($("said"), "");
+    return;
+  }
   const [value, max] = card.progress;
   Object.assign(inside(box, "progress"), { max, value });
-  const body = inside(box, ".body");
   // A field keeps its own text, so that typing does not replace it.
   const blocks = card.blocks.map((block) => (block.kind === "field" ? block.after : block));
   const hasChanged = render(body, [view.info.name, card.progress, card.heading, blocks], () => [
@@ -179,7 +182,7 @@ function drawLesson() {
   const control = body.querySelector("[aria-pressed=true], input");
   for (const choice of body.querySelectorAll(".choice")) reveal(body, choice);
   if (control) reveal(body, control);
-  if (!view.playing) put($("said"), body.innerText);
+  put($("said"), view.playing ? "" : body.innerText);
   if (drawLesson.takesFocus) focusLesson(card);
 }
 /**
