@@ -11,6 +11,15 @@ const buttonNamed = (page, name) => page.getByRole("button", { name, exact: true
 const select = (page, name) => page.locator(`.actor[aria-label^="${name}: "]`).click();
 const commands = (page) => page.evaluate(() => view.info.actions.map(([, line]) => line));
 
+/** Returns the text that the stylesheet shows after an element. */
+async function signAfter(page, selector) {
+  await drawn(page);
+  return page.locator(selector).evaluate((element) => {
+    const { content, visibility } = getComputedStyle(element, "::after");
+    return content === "none" || visibility === "hidden" ? "" : JSON.parse(content);
+  });
+}
+
 /** Returns the controls that no scrolling uncovers, and the texts that are cut. It runs in the page. */
 function outOfReach() {
   const found = [];
@@ -114,6 +123,48 @@ export function controlSteps(step, home) {
     });
     await page.waitForFunction(() => view.info.actions.length === 3);
     assert.deepEqual(await commands(page), ["n2> CLUSTER MYID", "n3> PING", "n4> ROLE"]);
+    await page.close();
+  });
+
+  step("the stage says where scrolling shows more, and only there", async () => {
+    const phone = { viewport: PHONE, hasTouch: true };
+    const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&t=9`, phone);
+    assert.equal(await signAfter(page, "#hosts"), "");
+    await page.keyboard.type("n2> GET a\n");
+    assert.equal(await signAfter(page, "#hosts"), "↓ scroll for more");
+    await page.locator(".actor.client").first().evaluate((card) => card.scrollIntoView());
+    assert.equal(await signAfter(page, "#hosts"), "");
+
+    const command = ".exchange:last-child .command";
+    await page.keyboard.type("n2> CLUSTER INFO\n");
+    assert.equal(await signAfter(page, command), "↑ more");
+    await page.locator("#notes").evaluate((box) => box.scrollTo(0, 0));
+    assert.equal(await signAfter(page, command), "");
+    await page.keyboard.type("n2> PING\n");
+    assert.equal(await signAfter(page, command), "");
+    await page.close();
+  });
+
+  step("output that is not part of the run follows its command, without a password", async () => {
+    const page = await open(`${home}#run=cluster/sandbox&t=1`);
+    const output = async (line) => {
+      await page.keyboard.type(`${line}\n`);
+      await drawn(page);
+      return page.locator("#console pre").innerText();
+    };
+    assert.match(await output("ls n2"), /^ls n2\n.*nodes\.conf/s);
+    assert.match(await output("glossary"), /^glossary\n/);
+    const question = await output("redis-cli -a hunter2 --cluster reshard 127.0.0.1:7000");
+    assert.match(question, /^redis-cli .*reshard.*How many slots/s);
+    assert.doesNotMatch(question, /hunter2/);
+    await page.close();
+  });
+
+  step("a screen reader finds nothing of a card that the learner has left", async () => {
+    const page = await open(`${home}#run=1&lesson=1`);
+    assert.match(await page.locator("#said").textContent(), /About this lesson/);
+    await follow(page, "#run=cluster/sandbox");
+    assert.equal(await page.getByText("About this lesson").count(), 0);
     await page.close();
   });
 

@@ -74,6 +74,8 @@ export function cardPlaces() {
 
 /** Types the solution that the card shows. */
 async function typeSolution(page) {
+  // On a touch screen, the console does not take the focus by itself.
+  if (await page.evaluate(() => navigator.maxTouchPoints)) await page.locator("#console input").tap();
   for (const line of await page.locator("#lesson pre div").allInnerTexts()) {
     await page.keyboard.insertText(line);
     await page.keyboard.press("Enter");

@@ -66,10 +66,10 @@ render.keys = new WeakMap();
  * embeds this one.
  * @param {HTMLElement} box @param {Element} element
  */
-function reveal(box, element) {
+function reveal(box, element, roomBelow = 6) {
   const outer = box.getBoundingClientRect();
   const inner = element.getBoundingClientRect();
-  const below = Math.max(0, inner.bottom + 6 - outer.bottom);
+  const below = Math.max(0, inner.bottom + roomBelow - outer.bottom);
   const zoom = outer.height / box.offsetHeight || 1;
   box.scrollTop += Math.min(below, inner.top - 6 - outer.top) / zoom;
 }

@@ -8,6 +8,10 @@ const TITLE_SIZE = 12.5;
 /** A reply that the text does not point at scrolls, rather than take more pixels from the cards. */
 const LEAST_REPLY_HEIGHT = 90;
 const TIMELINE_MARGINS = 8;
+/** The height of the sign that says that a box has more below. */
+const SIGN_HEIGHT = 13;
+/** If no more pixels than these are out of sight, they are only a margin. */
+const HIDDEN_MARGIN = 10;
 
 /**
  * Returns the content of a part's title. The note is left out if it does not fit.
@@ -50,6 +54,8 @@ function exchangeOf(exchange) {
     el("div", { className: classOf("reply inked", line), "--c": colour(line.ink) }, line.text),
   );
   const command = el("div", { className: "command" }, exchange.command);
+  // The command stays in sight while a long reply scrolls.
+  if (reply.length > 2 && !exchange.lit) command.dataset.above = say("moreAbove");
   return el("div", { className: classOf("exchange", exchange) }, command, ...reply);
 }
 
@@ -84,7 +90,7 @@ function coveredHeights(stage, { boxes, rowEnds }) {
   for (const { a, b, lit } of stage.mesh) if (lit) hosts.push(a, b);
   if (stage.wall?.lit) hosts.push(...stage.wall.sides.flat());
   const lowest = Math.max(0, ...hosts.map((host) => boxes.get(host)?.row ?? 0));
-  return rowEnds.slice(lowest, -1).map((end) => end + 10).reverse();
+  return rowEnds.slice(lowest, -1).map((end) => end + 9 + SIGN_HEIGHT).reverse();
 }
 
 /**
@@ -127,10 +133,23 @@ function revealLit() {
   const lit = [...box.querySelectorAll(".lit")].reverse();
   // The result of a long output is at its end.
   const end = box.querySelectorAll(".exchange:last-child:not([hidden]) > :last-child");
-  for (const part of isWaitingForReply() ? [...lit, ...end] : [...end, ...lit]) reveal(box, part);
-  const more = box.scrollTop > 0 ? say("moreAbove") : "";
-  box.querySelector(".exchange:last-child .command")?.setAttribute("data-more", more);
+  const parts = isWaitingForReply() ? [...lit, ...end] : [...end, ...lit];
+  for (const part of parts) reveal(box, part, SIGN_HEIGHT + 2);
 }
+
+/** Says where scrolling would show more, because many browsers hide their scroll bars. */
+function markHiddenParts() {
+  for (const box of [$("picture"), $("hosts"), $("notes")]) {
+    const below = box.scrollHeight - box.clientHeight - box.scrollTop;
+    box.dataset.below = below > HIDDEN_MARGIN ? say("moreBelow") : "";
+  }
+  for (const exchange of $("transcript").children) {
+    const command = inside(exchange, ".command");
+    const above = command.getBoundingClientRect().top - exchange.getBoundingClientRect().top;
+    command.classList.toggle("covers", above > HIDDEN_MARGIN);
+  }
+}
+$("picture").addEventListener("scroll", markHiddenParts, { capture: true });
 
 /** @param {Stage} stage */
 function drawStage(stage) {
@@ -149,4 +168,5 @@ function drawStage(stage) {
   drawPlot(fitParts(stage, coveredHeights(stage, seating)));
   drawListFigure(stage.list);
   if (hasNewReply || (hasNewFigures && !view.playing)) revealLit();
+  markHiddenParts();
 }

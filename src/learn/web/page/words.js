@@ -44,7 +44,8 @@ const WORDS = {
   arrow_replication: ["replication", "复制"],
   arrow_cut: ["link", "连接"],
   arrow_message: ["command", "命令"],
-  moreAbove: ["↑ scroll for more", "↑ 上面还有"],
+  moreAbove: ["↑ more", "↑ 更多"],
+  moreBelow: ["↓ scroll for more", "↓ 下面还有"],
   broken: ["(nothing gets through)", "（不通）"],
 
   // The guide, lessons and the list.
