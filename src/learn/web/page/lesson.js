@@ -45,7 +45,7 @@ function follow(move) {
   else setInfo(move.info);
   view.figure = move.figure;
   if (move.hasMoved) {
-    note("");
+    note(move.note ?? "");
     const { to, leastSpeed, speed } = move;
     view.goal = to > move.from ? { to, leastSpeed, speed, then: () => press(null) } : null;
     view.node = view.as = -1;

@@ -373,6 +373,8 @@ interface Move {
   isFinished: boolean;
   /** The name of the next lesson. */
   next: string | null;
+  /** After an undo in an exercise, it says how to redo the command. */
+  note: string | null;
   error?: string;
 }
 
