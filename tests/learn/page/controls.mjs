@@ -106,6 +106,21 @@ export function controlSteps(step, home) {
     await page.close();
   });
 
+  step("a doubled Ctrl-X kills a node, and does not start it again", async () => {
+    const page = await open(`${home}#run=cluster/sandbox&t=1&node=n1`);
+    await page.evaluate(async () => {
+      // An event has the time of its creation, however slow the machine is.
+      const keys = ["Control", "x", "Control", "x"];
+      const events = keys.map((key) => new KeyboardEvent("keydown", { key, ctrlKey: true, bubbles: true }));
+      for (const event of events) {
+        document.body.dispatchEvent(event);
+        await new Promise(requestAnimationFrame);
+      }
+    });
+    assert.deepEqual(await commands(page), ["kill n1"]);
+    await page.close();
+  });
+
   step("a line survives a click, and a port or a paste begins one", async () => {
     const page = await open(`${home}#run=cluster/sandbox&t=1`);
     await page.keyboard.type("CLUSTER");

@@ -27,6 +27,20 @@ function releaseCard() {
   $("lesson").classList.remove("held");
 }
 
+/** How long a key that kills or pauses a node does not do the opposite, in ms. */
+const DOUBLED_KEY_TIME = 700;
+const lastKey = { name: "", node: -1, at: 0 };
+
+/** Notes a key, and returns whether it would take back the one before. @param {KeyboardEvent} event */
+function isDoubled({ key, ctrlKey, timeStamp }) {
+  if (key === "Control") return false;
+  const name = ctrlKey ? `^${key}` : key;
+  const isSame = name === lastKey.name && view.node === lastKey.node;
+  if (isSame && /^\^[xf]$/.test(name) && timeStamp - lastKey.at < DOUBLED_KEY_TIME) return true;
+  Object.assign(lastKey, { name, node: view.node, at: timeStamp });
+  return false;
+}
+
 /** @param {Event} event */
 function ignore(event) {
   event.preventDefault();
@@ -47,6 +61,7 @@ addEventListener(
 addEventListener(
   "keydown",
   (event) => {
+    if (isDoubled(event)) return ignore(event);
     if (event.repeat && (event.key === "Enter" || (event.ctrlKey && /^[xfez]$/.test(event.key)))) {
       return ignore(event);
     }
