@@ -40,6 +40,8 @@ impl Scene<'_> {
         let is_working = self.is_cluster() && self.service.is_up();
         let level = if is_working { HealthLevel::Healthy } else { self.view.health.level };
         let health = Span::new(words::health(level).get(self.lang), level.into());
+        // Another master may serve the slots that a replaced one still claims.
+        let is_refusing = |node| self.node(node).slots > 0 && self.refuses_writes(node);
         match level {
             HealthLevel::Unhealthy => health,
             _ if self.is_down() => Span::new(tr!(self.lang, "writes down", "无法写入"), Ink::Bad),
@@ -52,6 +54,9 @@ impl Scene<'_> {
             ),
             HealthLevel::Healthy if !self.world.net.cuts.is_empty() => {
                 Span::new(tr!(self.lang, "link cut", "链路断开"), Ink::Warn)
+            }
+            HealthLevel::Healthy if self.node_hosts().any(is_refusing) => {
+                Span::new(tr!(self.lang, "a master refuses", "有主节点拒绝写入"), Ink::Warn)
             }
             HealthLevel::Healthy if self.has_failing_client() => {
                 Span::new(tr!(self.lang, "a client fails", "有客户端写入失败"), Ink::Warn)

@@ -63,12 +63,17 @@ impl Scene<'_> {
 
     /// Whether the servers accept writes, and no client fails all the same.
     pub(super) fn are_writes_fine(&self) -> bool {
-        let mut stuck = self.account.stuck_clients(self.world).into_iter();
-        !self.is_down() && stuck.all(|it| it.span.is_over) && !self.has_failing_client()
+        !self.is_down() && !self.has_failing_client()
     }
 
+    /// Whether a client is stuck, or has just failed although the latest outage was over.
     pub(in crate::learn::player::stage) fn has_failing_client(&self) -> bool {
-        self.failing_client().is_some() || self.tied_client().is_some()
+        let served_since = self.account.outages.last().map(|it| it.span.to).unwrap_or_default();
+        let since = self.ago(FAILURE_WINDOW).max(served_since);
+        let has_failed = |client| self.requests_between(client, since, self.now()).failed() > 0;
+        self.client_hosts().any(has_failed)
+            || self.tied_client().is_some()
+            || self.account.stuck_clients(self.world).iter().any(|it| !it.span.is_over)
     }
 
     /// Returns a client that cannot write although the servers would let it, or could not around

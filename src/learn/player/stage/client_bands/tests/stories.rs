@@ -1,7 +1,7 @@
 use super::judge::{Coverage, judge, plain_run};
 use super::{Player, parse, sum_before};
 use crate::learn::player::{accounts::Accounts, stage::Cue};
-use engine::check::ledger;
+use engine::{base::Dur, check::ledger};
 
 const NOTHING_LOST: &str = "No acknowledged write was lost.";
 
@@ -196,4 +196,39 @@ fn keys_that_were_written_to_the_target_of_a_migration_have_not_moved() {
     assert_eq!(title(&player), "is moving from n1 to n2 · keys left to move: 60");
     player.go(25_000);
     assert_eq!(title(&player), "belongs to n2, but is still marked as migrating on n1");
+}
+
+#[test]
+fn a_healed_cut_is_not_healthy_while_the_old_master_refuses_or_its_client_fails() {
+    let mut player = Player::open("lessons/20-lost-writes");
+    for (ms, status) in
+        [(18_100, "a master refuses"), (18_600, "a client fails"), (21_000, "healthy")]
+    {
+        player.go(ms);
+        assert_eq!(player.header(), format!("{status} 599 writes lost"), "at {ms} ms");
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn no_lesson_is_healthy_while_a_master_refuses_or_a_client_fails() {
+    let mut wrong = Vec::new();
+    for (name, lesson) in crate::scenario::library::lessons() {
+        let mut player = Player::of(&lesson);
+        let mut failed_before = 0;
+        for ms in (0..lesson.script.end.as_ms()).step_by(100) {
+            player.go(ms);
+            let scene = player.scene();
+            let failed = scene.totals.requests.failed();
+            let is_past_outage =
+                scene.account.outages.last().is_none_or(|it| it.span.to < scene.ago(Dur::ms(100)));
+            let has_trouble = failed > failed_before && is_past_outage
+                || scene.node_hosts().any(|node| scene.is_refusing(node));
+            if has_trouble && player.header().starts_with("healthy") {
+                wrong.push(format!("{name} at {ms} ms"));
+            }
+            failed_before = failed;
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
