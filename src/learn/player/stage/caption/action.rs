@@ -41,16 +41,10 @@ impl Scene<'_> {
 
     pub(super) fn lesson_on_action(&self) -> Option<&'static str> {
         let last = self.last_action()?;
-        let lesson = match self.last_exchange(&last) {
-            Some(exchange) => {
-                Reply { exchange: &exchange, action: last.action }.lesson(self.is_cluster())
-            }
-            None => meaning_of_fault(last.action)?.lesson,
-        };
-        if lesson == Some("lessons/17-failure-detection") && self.world.plan.has_sentinels() {
-            return Some("lessons/13-sentinel");
+        match self.last_exchange(&last) {
+            Some(exchange) => Reply { exchange: &exchange, action: last.action }.lesson(self.world),
+            None => meaning_of_fault(last.action)?.lesson(&self.world.plan),
         }
-        lesson
     }
 
     pub(super) fn explain_action(&self) -> ActionReport {

@@ -5,26 +5,32 @@
 
 use crate::learn::player::transcript::CommandStatus;
 use engine::base::{Localized, localized};
+use engine::world::plan::Plan;
 
 const MAX_TERM_WORDS: usize = 3;
 
 pub(super) struct Meaning {
     /// Separated by `|`. A subcommand follows its command after a space.
     terms: &'static str,
-    pub lesson: Option<&'static str>,
+    /// The second one, if any, replaces the first in a deployment with sentinels.
+    lessons: &'static [&'static str],
     pub text: Localized,
 }
 
+impl Meaning {
+    pub fn lesson(&self, plan: &Plan) -> Option<&'static str> {
+        if plan.has_sentinels() { self.lessons.last() } else { self.lessons.first() }.copied()
+    }
+}
+
 macro_rules! meanings {
-    ($($terms:literal $(=> $lesson:literal)?, $text:expr;)*) => {
+    ($($terms:literal $(=> $($lesson:literal)|+)?, $text:expr;)*) => {
         &[$(Meaning {
             terms: $terms,
-            lesson: meanings!(@lesson $($lesson)?),
+            lessons: &[$($(concat!("lessons/", $lesson)),+)?],
             text: $text,
         },)*]
     };
-    (@lesson) => { None };
-    (@lesson $lesson:literal) => { Some(concat!("lessons/", $lesson)) };
 }
 
 /// Looks up a command, or `--cluster` with its subcommand. The longest term wins.
@@ -271,7 +277,7 @@ const COMMANDS: &[Meaning] = meanings! {
         "CLIENT KILL only closes connections, and their owners connect again.",
         "CLIENT KILL 只是关闭连接，客户端、从节点和哨兵都会重新连上。"
     );
-    "DEBUG SLEEP" => "17-failure-detection", localized(
+    "DEBUG SLEEP" => "17-failure-detection" | "13-sentinel", localized(
         "A node that sleeps looks dead to the others.",
         "休眠的节点在其他节点看来和宕机一样。"
     );
@@ -390,7 +396,7 @@ const COMMANDS: &[Meaning] = meanings! {
 };
 
 const SETTINGS: &[Meaning] = meanings! {
-    "cluster-node-timeout" => "17-failure-detection", localized(
+    "cluster-node-timeout" => "17-failure-detection" | "13-sentinel", localized(
         "A node suspects another that has been silent for its own cluster-node-timeout, in ms.",
         "另一个节点沉默的毫秒数超过自己的 cluster-node-timeout 时，节点就怀疑它。"
     );
@@ -465,7 +471,7 @@ const SETTINGS: &[Meaning] = meanings! {
 };
 
 const FAULTS: &[Meaning] = meanings! {
-    "clock" => "17-failure-detection", localized(
+    "clock" => "17-failure-detection" | "13-sentinel", localized(
         "Timeouts and expiry times follow a node's own clock, so a jump makes them early or late.",
         "超时和过期时间都按节点自己的时钟计算，时钟跳变会让它们提前或推迟。"
     );
@@ -500,7 +506,7 @@ mod tests {
                     let found = find(meanings, term).expect("a term");
                     assert_eq!(found.terms, meaning.terms, "{term}");
                 }
-                assert!(meaning.lesson.is_none_or(|it| library::find(it).is_some()));
+                assert!(meaning.lessons.iter().all(|it| library::find(it).is_some()));
             }
         }
     }

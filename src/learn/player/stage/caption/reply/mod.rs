@@ -83,18 +83,18 @@ impl Reply<'_> {
         }
     }
 
-    pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
-        match self.meaning().and_then(|meaning| meaning.lesson) {
-            None if is_cluster => self.lesson_on_key(),
+    pub fn lesson(&self, w: &World) -> Option<&'static str> {
+        match self.meaning().and_then(|meaning| meaning.lesson(&w.plan)) {
+            None if w.is_cluster() => self.lesson_on_key(w),
             lesson => lesson,
         }
     }
 
-    fn lesson_on_key(&self) -> Option<&'static str> {
+    fn lesson_on_key(&self, w: &World) -> Option<&'static str> {
         let key = self.keys().into_iter().next()?;
         let has_tag = hash_tag(&key).len() < key.len();
         match self.exchange.redirects.first() {
-            Some(hop) => phrasebook::error(&hop.error)?.lesson,
+            Some(hop) => phrasebook::error(&hop.error)?.lesson(&w.plan),
             None if has_tag => Some("lessons/08-hash-tags"),
             None => Some("lessons/06-hash-slots"),
         }
