@@ -242,8 +242,8 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
     if args.format == SlotFormat::Csv && is_report {
         let help = text!("use --format json", "请使用 --format json");
         return Err(error!(
-            "--bench, --groups and --svg do not work with CSV",
-            "--bench、--groups 和 --svg 不能与 CSV 一起使用"
+            "--groups, --svg and `slotscope bench` do not work with CSV",
+            "--groups、--svg 和 `slotscope bench` 不能与 CSV 一起使用"
         )
         .with_help(help));
     }
