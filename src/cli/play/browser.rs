@@ -45,10 +45,11 @@ pub(super) fn serve(
         if source.text == shown.text { Ok(None) } else { home(source, sweep, seed).map(Some) }
     });
     let fragment = fragment(seed, lang, sweep.as_ref(), query);
-    let server = PageServer::bind(home(source, sweep, seed)?, refresh, progress::users_path())
-        .map_err(|e| {
-            error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
-        })?;
+    let server =
+        PageServer::bind(home(source, sweep, seed)?, refresh, progress::users_path(), seed)
+            .map_err(|e| {
+                error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
+            })?;
     allow_no_new_inputs();
     // A panic ends only the run that has caused it.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));

@@ -54,7 +54,8 @@ fn learn(LearnArgs { lesson, player }: &LearnArgs) -> Result<(), Error> {
     } else if player.browser {
         play(player, Path::new(HOME_SCENARIO), Some(&query))
     } else if is_terminal() {
-        let library = library(resolve_lang(player.lang), theme(player.palette)?);
+        let mut library = library(resolve_lang(player.lang), theme(player.palette)?);
+        library.chosen_seed = player.seed;
         run_session(library.list(&query), library)
     } else {
         course::list(&files)

@@ -212,7 +212,8 @@ fn play(args: &PlayerOptions, file: &Path, query: Option<&str>) -> Result<(), Er
     if !is_terminal() {
         return Err(no_terminal(&scenario));
     }
-    let library = library(resolve_lang(args.lang), theme(args.palette)?);
+    let mut library = library(resolve_lang(args.lang), theme(args.palette)?);
+    library.chosen_seed = args.seed;
     let seed = args.seed.unwrap_or_else(|| library.seed_for(&scenario));
     let screen = match sweep {
         Some(sweep) => library.comparison(&sweep.scenarios, sweep.settings, seed),

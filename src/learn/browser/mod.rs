@@ -65,7 +65,12 @@ pub(crate) struct PageServer {
 
 impl PageServer {
     /// Listens on a free port.
-    pub fn bind(home: Home, refresh: Refresh, progress: Option<PathBuf>) -> io::Result<PageServer> {
+    pub fn bind(
+        home: Home,
+        refresh: Refresh,
+        progress: Option<PathBuf>,
+        seed: Option<u64>,
+    ) -> io::Result<PageServer> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let mut random = [0; 16];
         getrandom::fill(&mut random)?;
@@ -75,7 +80,7 @@ impl PageServer {
             token: format!("{:032x}", u128::from_le_bytes(random)),
             home: Mutex::new(home),
             refresh,
-            runs: Runs::new(progress),
+            runs: Runs::new(progress, seed),
             connections: AtomicUsize::new(0),
         })
     }

@@ -19,13 +19,15 @@ pub const MAX_RUNS: usize = 32;
 
 pub(super) struct Runs {
     keeper: Keeper,
+    /// The seed of the command line. An exam gets it, unless its link names one.
+    seed: Option<u64>,
     /// The page chooses the ids.
     by_id: Mutex<BTreeMap<String, Arc<Mutex<Tab>>>>,
 }
 
 impl Runs {
-    pub fn new(progress: Option<PathBuf>) -> Runs {
-        Runs { keeper: Keeper(progress), by_id: Mutex::default() }
+    pub fn new(progress: Option<PathBuf>, seed: Option<u64>) -> Runs {
+        Runs { keeper: Keeper(progress), seed, by_id: Mutex::default() }
     }
 
     pub fn add(&self, id: &str, tab: Tab) -> Result<(), Response> {
@@ -86,7 +88,10 @@ impl Runs {
     fn reply(&self, tab: &mut Tab, mut request: Value) -> Value {
         match request["do"].as_str() {
             Some("finished") => return json!(self.finished_lessons()),
-            Some("teach") => request["attempts"] = self.keeper.attempts().text().into(),
+            Some("teach") => {
+                request["attempts"] = self.keeper.attempts().text().into();
+                request["chosenSeed"] = self.seed.into();
+            }
             Some("keep") => return self.keep_attempt(tab, &request),
             _ => {}
         }

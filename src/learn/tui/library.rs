@@ -27,6 +27,8 @@ pub struct Library {
     pub(crate) is_still: bool,
     /// Makes the seed of an exam. Without it, an exam has the seed of its file.
     pub(crate) fresh_seed: Option<fn() -> u64>,
+    /// The seed that the user has asked for. An exam gets it, however it is opened.
+    pub(crate) chosen_seed: Option<u64>,
 }
 
 impl Library {
@@ -38,14 +40,16 @@ impl Library {
             keeper: Keeper(progress),
             is_still: false,
             fresh_seed: None,
+            chosen_seed: None,
         }
     }
 
-    /// Returns the seed for a learner who has not chosen one.
+    /// Returns the seed of an entry of the list.
     pub(crate) fn seed_for(&self, scenario: &Scenario) -> u64 {
         match self.fresh_seed {
             Some(fresh_seed) if scenario.lesson.as_ref().is_some_and(|it| it.draws_incident()) => {
-                self.keeper.attempts().unfinished_seed(&scenario.name).unwrap_or_else(fresh_seed)
+                let unfinished = self.keeper.attempts().unfinished_seed(&scenario.name);
+                self.chosen_seed.or(unfinished).unwrap_or_else(fresh_seed)
             }
             _ => scenario.seed,
         }

@@ -114,7 +114,8 @@ impl Session {
         let attempts = stored_attempts(request);
         let mut seed = self.seed;
         if request["isSeedDrawn"] == true {
-            seed = attempts.unfinished_seed(&self.scenario.name).unwrap_or(seed);
+            let chosen = request["chosenSeed"].as_u64();
+            seed = chosen.or(attempts.unfinished_seed(&self.scenario.name)).unwrap_or(seed);
         }
         let path = LessonPath::new(&self.scenario, seed);
         let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;

@@ -153,6 +153,26 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
 /// Progress is saved even if the program is killed right after the exercise is solved.
 #[test]
 #[ignore = "needs script: .ci/run servers"]
+fn an_exam_from_the_list_gets_the_seed_of_the_command_line() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let out = dir.path().join("typescript");
+    let state = dir.path().display();
+    let program = format!("env XDG_STATE_HOME={state} {PROGRAM} --lang en learn 1 --seed 77");
+    let mut script = on_terminal(&program, &out);
+    assert!(wait_for(|| text(&out).contains("About this lesson")), "{}", text(&out));
+    press(&mut script, "lessons\r/23-exam\r");
+    let exam = || {
+        let attempts = std::fs::read_to_string(dir.path().join("slotscope/attempts")).ok()?;
+        attempts.lines().find(|line| line.contains("23-exam")).map(String::from)
+    };
+    let has_opened = wait_for(|| exam().is_some());
+    press(&mut script, "\u{3}");
+    assert!(wait_for_exit(&mut script) && has_opened, "{}", text(&out));
+    assert!(exam().is_some_and(|it| it.contains(r#""seed":77,"#)), "{:?}", exam());
+}
+
+#[test]
+#[ignore = "needs script: .ci/run servers"]
 fn a_solved_exercise_survives_a_kill() {
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");

@@ -65,6 +65,12 @@ impl Attempt {
         (&self.lesson, self.number, self.seed) == (&other.lesson, other.number, other.seed)
     }
 
+    /// Returns whether the learner has only looked at the first stop.
+    pub(super) fn is_blank(&self) -> bool {
+        let Attempt { number, seed, .. } = *self;
+        *self == Attempt { lesson: self.lesson.clone(), number, seed, ..Attempt::default() }
+    }
+
     pub fn has_reached_summary(&self) -> bool {
         matches!(self.stop, Stop::Summary | Stop::Notes | Stop::Commands)
     }
@@ -145,6 +151,7 @@ impl Attempts {
 
     pub(super) fn put(&mut self, attempt: Attempt) {
         self.all.retain(|other| !other.is_same(&attempt));
+        self.all.retain(|other| other.lesson != attempt.lesson || !other.is_blank());
         if self.at(&attempt.lesson).count() >= MAX_ATTEMPTS
             && let Some(oldest) = self.all.iter().position(|it| it.lesson == attempt.lesson)
         {

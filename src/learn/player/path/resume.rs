@@ -92,7 +92,7 @@ impl LessonPath {
 
     fn note_others(&mut self, attempts: &Attempts) {
         let all = || attempts.at(&self.attempt.lesson);
-        self.stored.other = all().find(|other| !other.is_same(&self.attempt)).cloned();
+        self.stored.other = all().find(|it| !it.is_same(&self.attempt) && !it.is_blank()).cloned();
         self.stored.last_number = all().map(|attempt| attempt.number).max().unwrap_or(0);
     }
 
