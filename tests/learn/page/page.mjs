@@ -834,6 +834,19 @@ step("a paused page does nothing, until the reader does", async () => {
   await page.close();
 });
 
+servedStep("the exam gets the command's seed without a link that names it", async () => {
+  const { address } = await serve(program, state, ["23", "--seed", "77"]);
+  const page = await open(address.split("#")[0]);
+  assert.equal(await page.evaluate(() => view.info.seed), 77);
+  await page.close();
+});
+
+step("a stopped clock has no trailing zeros", async () => {
+  const page = await open(`${home}#run=lessons/13-sentinel&lesson=1&stop=5`);
+  assert.equal(await text(page, "#time"), "8.06 s");
+  await page.close();
+});
+
 servedStep("the options of the command reach the page, which saves the progress", async () => {
   const { address } = await serve(program, state, ["1", "--seed", "7", "--lang", "zh"]);
   const page = await open(address);

@@ -47,7 +47,9 @@ function drawHeader() {
 function drawTransport() {
   const speed = pace();
   const isSlow = view.playing && speed <= 0.5 && !view.speed;
-  put($("time"), seconds(view.t, speed < 0.05 ? 4 : 1));
+  const time = seconds(view.t, speed < 0.05 ? 4 : 1);
+  // A running clock keeps its width.
+  put($("time"), view.playing ? time : time.replace(/(\.\d+?)0+ /, "$1 "));
   $("slow").hidden = !isSlow;
   if (isSlow) put($("slow"), say("slow", count(Math.round(1 / speed))));
   $("transport").hidden = !isFree();
