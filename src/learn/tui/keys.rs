@@ -5,9 +5,14 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use engine::base::{Lang, Localized, localized};
+use engine::base::{Dur, Lang, Localized, localized};
 
 pub(super) const SPACE: Localized = localized("space", "空格");
+/// How long a key or a click is ignored where a second one would be a slip, such as Enter on a new
+/// card. A held key begins to repeat within this time.
+pub(super) const LOCK_TIME: Dur = Dur::ms(700);
+/// The longest time between two repeats of a held key.
+pub(super) const KEY_REPEAT: Dur = Dur::ms(150);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {

@@ -103,7 +103,7 @@ impl Screen for Model {
     }
 
     fn is_moving(&self) -> bool {
-        self.playing
+        self.playing || self.has_locked_key()
     }
 
     fn is_working(&self) -> bool {

@@ -208,6 +208,7 @@ impl Session {
             "hasPassed": path.has_passed(),
             "isFinished": path.is_finished(),
             "next": next,
+            "note": path.undo_note(self.lang),
         }))
     }
 }

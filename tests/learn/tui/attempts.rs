@@ -32,9 +32,14 @@ impl Home {
     }
 
     fn start(&self, lesson: &Path) -> Program {
+        self.start_with_seed(lesson, None)
+    }
+
+    fn start_with_seed(&self, lesson: &Path, seed: Option<u64>) -> Program {
         let scenario = slotscope::scenario::load(lesson).expect("a lesson");
         let library = Library::new(Lang::En, Theme::new(Depth::Mono), Some(self.file("lessons")));
-        let AnyScreen::Lesson(player) = library.screen(&scenario, scenario.seed) else {
+        let AnyScreen::Lesson(player) = library.screen(&scenario, seed.unwrap_or(scenario.seed))
+        else {
             panic!("no lesson")
         };
         let mut program = Program(player);
@@ -199,6 +204,42 @@ fn undo_brings_back_the_commands() {
     assert_eq!(program.ctrl('z').commands(), typed);
     assert_eq!(program.run("go 1").run("PING").ctrl('z').commands(), typed);
     assert_eq!(program.ctrl('z').commands(), typed[..1]);
+}
+
+#[test]
+fn entering_an_undone_command_again_gives_the_same_run() {
+    let home = Home::new();
+    let mut program = home.start_small();
+    program.ctrl('e').run("kill n4").run("go 7.25").run("n1> SET b 1");
+    let before = program.state();
+    program.ctrl('z').sees("To redo it, enter: n1> SET b 1");
+    assert_eq!(program.run("n1> SET b 1").state(), before);
+}
+
+#[test]
+fn commands_at_a_text_are_there_again_after_the_next_stop() {
+    let home = Home::new();
+    let mut program = home.start(Path::new("20"));
+    program.enter().sees("Two clients").send(Msg::Line("kill n2".into()));
+    let before = program.state();
+    for _ in 0..2 {
+        assert!(program.enter().sees("Follow one write").commands().is_empty());
+        assert_eq!(program.back().sees("This run has your commands").state(), before);
+    }
+    assert_eq!(program.key('!').state(), before);
+    assert!(program.back().enter().sees("Two clients").commands().is_empty());
+}
+
+#[test]
+fn a_look_at_other_seeds_leaves_the_way_back_to_an_unfinished_exam() {
+    let home = Home::new();
+    let exam = Path::new("23");
+    let typed = home.start(exam).ctrl('e').run("n1> PING").commands();
+    for seed in 70..77 {
+        assert_eq!(home.start_with_seed(exam, Some(seed)).0.model.seed, seed);
+    }
+    let mut program = home.start_with_seed(exam, Some(77));
+    assert_eq!(program.sees("back to your last attempt").ctrl('z').commands(), typed);
 }
 
 #[test]

@@ -179,6 +179,21 @@ fn plays_at_the_selected_speed() {
 }
 
 #[test]
+fn a_doubled_or_held_key_does_not_do_its_opposite() {
+    for (letter, state) in [('x', Process::Stopped), ('f', Process::Paused)] {
+        let mut model = play(CHAPTER);
+        for delay in [0, 0, 660, 40, 40, 40, 40, 40] {
+            update(&mut model, Msg::Tick(Dur::ms(delay)));
+            ctrl(&mut model, letter);
+            assert_eq!(process(&model, 0), state);
+        }
+        type_keys(&mut model, "]");
+        ctrl(&mut model, letter);
+        assert_eq!(process(&model, 1), state, "another node needs no pause");
+    }
+}
+
+#[test]
 fn keys_kill_start_freeze_and_resume_the_selected_node() {
     let mut model = play(CHAPTER);
     go(&mut model, 1_000);
@@ -186,11 +201,13 @@ fn keys_kill_start_freeze_and_resume_the_selected_node() {
     ctrl(&mut model, 'x');
     assert_eq!(process(&model, 1), Process::Stopped);
     assert!(screen(&model).contains("^X start"), "{}", screen(&model));
+    update(&mut model, Msg::Tick(Dur::secs(1)));
     ctrl(&mut model, 'x');
     assert_eq!(process(&model, 1), Process::Starting);
     type_keys(&mut model, "]");
     ctrl(&mut model, 'f');
     assert_eq!(process(&model, 2), Process::Paused);
+    update(&mut model, Msg::Tick(Dur::secs(1)));
     ctrl(&mut model, 'f');
     assert_eq!(process(&model, 2), Process::Up);
 }

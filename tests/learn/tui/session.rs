@@ -177,7 +177,7 @@ fn explains_the_first_kill_step_by_step() {
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
     let mut user = Visitor::new(Lang::En, (80, 24));
-    user.wait(3.0).ctrl('x').wait(0.5).ctrl('x').until("Writes succeeded again");
+    user.wait(3.0).ctrl('x').wait(0.8).ctrl('x').until("Writes succeeded again");
     user.until("because a master restarted without data").sees_no("to kill a master");
     user.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
 }
@@ -190,6 +190,14 @@ fn explains_each_kind_of_kill() {
     user.type_in("]").wait(1.0).sees_no("it needs the votes");
     user.ctrl('x').wait(1.0).sees("a failover needs 2 of the 3");
     user.ctrl('x').type_in("[").ctrl('x').until("! unprotected");
+}
+
+#[test]
+fn ctrl_x_counts_again_after_a_moment_while_the_clock_is_paused() {
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0).type_in(" ").ctrl('x').ctrl('x').sees("^X start");
+    assert!(user.session.is_moving(), "only a moving screen is told how much time has passed");
+    user.wait(1.0).ctrl('x').sees("^X kill");
 }
 
 #[test]

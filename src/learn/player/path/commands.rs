@@ -57,15 +57,18 @@ impl Attempt {
         self.discarded.last().is_some_and(|it| it.replaced_by >= self.commands.lines.len())
     }
 
-    /// Brings back the discarded commands, or else takes back the last one.
-    pub(super) fn undo_command(&mut self) {
+    /// Brings back the discarded commands, or else takes back the last one and returns it. The
+    /// clock goes back to its moment, so entering it again gives the same run.
+    pub(super) fn undo_command(&mut self) -> Option<String> {
         if self.can_restore()
             && let Some(discarded) = self.discarded.pop()
         {
             self.commands = discarded.commands;
-        } else if let Some((at, _)) = self.commands.lines.pop() {
-            self.commands.now = at.saturating_sub(Dur(1));
+            return None;
         }
+        let (at, line) = self.commands.lines.pop()?;
+        self.commands.now = at.saturating_sub(Dur(1));
+        Some(line)
     }
 
     /// Takes the commands of another window, or keeps them for undo if this one has its own.

@@ -53,7 +53,7 @@ use crate::scenario::lesson::course;
 use crate::scenario::lesson::exam::{Truth, formed_at};
 use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::{Lesson, Scenario, Source, library};
-use engine::base::{Dur, SimTime};
+use engine::base::{Dur, Lang, SimTime, tr};
 use engine::world::plan::Plan;
 
 /// The wall-clock time that the way to the next stop should take, apart from slow motion.
@@ -131,6 +131,8 @@ pub(crate) struct LessonPath {
     counted_result: Option<Arc<CheckResult>>,
     /// Set if the latest input has finished the lesson.
     exit: Option<LessonExit>,
+    /// The command that the latest input has undone.
+    undone: Option<String>,
 }
 
 /// Where the learner goes from the last stop.
@@ -164,6 +166,7 @@ impl LessonPath {
             counted_result: None,
             assignment,
             exit: None,
+            undone: None,
             lesson,
             source: scenario.source.clone(),
         })
@@ -238,6 +241,7 @@ impl LessonPath {
     pub fn press(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
         self.record_commands(attempt);
         self.exit = None;
+        self.undone = None;
         self.attempt.is_resumed = false;
         match input {
             LessonInput::Core if self.core_shortcut().is_some() => {
@@ -269,9 +273,15 @@ impl LessonPath {
         if self.stop() == Stop::Goal {
             self.return_to_other_attempt();
         } else {
-            self.attempt.undo_command();
+            self.undone = self.attempt.undo_command();
             self.run_changed_commands();
         }
+    }
+
+    /// Says how to get back the command that the latest input has undone.
+    pub fn undo_note(&self, lang: Lang) -> Option<String> {
+        let line = self.undone.as_ref()?;
+        Some(tr!(lang, "Undone. To redo it, enter: {line}", "已撤销。要恢复，请再输入：{line}"))
     }
 
     fn press_at_stop(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {

@@ -5,9 +5,9 @@ use ratatui::crossterm::event::{
 };
 use ratatui::layout::Position;
 
-use super::{KEY_REPEAT, LOCK_TIME, LessonPlayer, Stage};
+use super::{LessonPlayer, Stage};
 use crate::learn::player::path::{CardBlock, LessonInput, Stop};
-use crate::learn::tui::keys::{self, Action};
+use crate::learn::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
 use crate::learn::tui::model::{Msg, update};
 use crate::learn::tui::stage::{self, Control};
 use engine::base::Dur;

@@ -20,6 +20,7 @@ use ratatui::crossterm::event::{Event as TermEvent, KeyEventKind};
 
 use self::panel::CardLayout;
 use self::progress::{Keeper, Mark};
+use super::keys::LOCK_TIME;
 use super::model::{Model, Msg, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
@@ -57,11 +58,6 @@ pub enum Stage {
 
 /// Minimum size of the terminal for a lesson.
 const SMALLEST: (u16, u16) = (80, 24);
-/// How long a new card ignores Enter, digits and clicks, which were meant for the card before it.
-/// A held key begins to repeat within this time.
-const LOCK_TIME: Dur = Dur::ms(700);
-/// The longest time between two repeats of a held key.
-const KEY_REPEAT: Dur = Dur::ms(150);
 /// The width of the progress bar above the list of lessons.
 const BANNER_CELLS: usize = 16;
 
@@ -89,7 +85,15 @@ pub struct LessonPlayer {
     queued_input: VecDeque<TermEvent>,
     /// Time left until Enter counts. See [`LOCK_TIME`].
     locked_for: Dur,
+    experiments: Vec<Experiment>,
     quit: bool,
+}
+
+/// The lesson's run with the commands that the learner has typed at a stop, and has left there.
+struct Experiment {
+    stop: Stop,
+    model: Model,
+    ready_at: Option<SimTime>,
 }
 
 /// How far the model has followed the path's clock.
@@ -125,6 +129,7 @@ impl LessonPlayer {
             motion: Motion::Due,
             queued_input: VecDeque::new(),
             locked_for: Dur::ZERO,
+            experiments: Vec::new(),
             quit: false,
         };
         player.refresh();
@@ -271,6 +276,8 @@ impl LessonPlayer {
     /// Passes an input to the path.
     fn press(&mut self, input: LessonInput) {
         let before = self.path.clock();
+        let stop = self.path.stop();
+        let returns = matches!(input, LessonInput::Back | LessonInput::Hint);
         let stays = matches!(input, LessonInput::Highlight(_) | LessonInput::Type(_));
         let now = self.attempt().now;
         self.path.press(input, ExerciseAttempt { actions: self.model.timeline().actions(), now });
@@ -282,12 +289,23 @@ impl LessonPlayer {
         }
         if !stays {
             self.scroll = 0;
-            self.model.note = None;
             self.model.reset_view();
             self.model.show_figure(self.model.cue.figure);
             // Outside the exercise, the learner may have left the stop's moment or changed the run.
             if self.path.clock() != before || self.path.stop() != Stop::Exercise {
-                self.restart_motion();
+                let ready_at = self.ready_at;
+                if let Some(model) = self.restart_motion()
+                    && before.run == LessonRun::Lesson
+                    && !before.is_playing()
+                    && !model.timeline().actions().is_empty()
+                {
+                    self.experiments.retain(|it| it.stop != stop);
+                    self.experiments.push(Experiment { stop, model, ready_at });
+                }
+            }
+            self.model.note = self.path.undo_note(self.lang);
+            if returns && !self.path.clock().is_playing() {
+                self.return_to_experiment();
             }
         }
         self.refresh();
@@ -299,6 +317,25 @@ impl LessonPlayer {
         }
     }
 
+    /// Shows the run as the learner has left it at this stop, if they changed it.
+    fn return_to_experiment(&mut self) {
+        let place = (self.path.stop(), self.path.seed());
+        let is_here = |it: &Experiment| (it.stop, it.model.seed) == place;
+        let Some(index) = self.experiments.iter().position(is_here) else { return };
+        let Experiment { mut model, ready_at, .. } = self.experiments.remove(index);
+        model.lang = self.lang;
+        model.history = std::mem::take(&mut self.model.history);
+        model.playing = false;
+        model.note = Some(tr!(
+            self.lang,
+            "This run has your commands. Enter goes on with the lesson's own.",
+            "这次运行包含你输入的命令。按 Enter 回到课程原本的运行。"
+        ));
+        self.model = model;
+        self.ready_at = ready_at;
+        self.motion = Motion::Done;
+    }
+
     /// Writes the result of an exam to a new file in the working directory.
     fn save_report(&mut self) {
         let Some(report) = &self.card.report else { return };
@@ -308,14 +345,14 @@ impl LessonPlayer {
         });
     }
 
-    /// Sends the model to the path's clock, in a new run if necessary.
-    fn restart_motion(&mut self) {
+    /// Sends the model to the path's clock, in a new run if necessary. Returns the old model then.
+    fn restart_motion(&mut self) -> Option<Model> {
         self.motion = Motion::Due;
         let run = self.path.clock().run;
         let is_changed = !self.model.timeline().actions().is_empty();
         let seed = self.path.seed();
         if (run, seed) == (self.run, self.model.seed) && (!is_changed || run.is_exercise()) {
-            return;
+            return None;
         }
         let (plan, end) = self.path.plan();
         let mut model = lesson_model(plan, end, seed, self.model.theme, self.size);
@@ -326,9 +363,9 @@ impl LessonPlayer {
         model.secrets = self.model.secrets.clone();
         model.is_still = self.model.is_still;
         model.history = std::mem::take(&mut self.model.history);
-        self.model = model;
         self.run = run;
         self.ready_at = None;
+        Some(std::mem::replace(&mut self.model, model))
     }
 
     /// Converts a time of the path's clock.
@@ -448,7 +485,7 @@ impl Screen for LessonPlayer {
     }
 
     fn is_moving(&self) -> bool {
-        self.model.playing || self.locked_for > Dur::ZERO || self.repeats_heartbeat()
+        self.model.is_moving() || self.locked_for > Dur::ZERO || self.repeats_heartbeat()
     }
 
     fn is_working(&self) -> bool {

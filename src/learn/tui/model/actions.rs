@@ -168,8 +168,8 @@ impl Model {
         let action = steps::short_in(action, self.lang);
         self.seek(SimTime(at.0 - 1));
         self.notify(text!(
-            "Rewound to just before \"{action}\". Your next action starts a new branch.",
-            "回到“{action}”之前。你的下一次操作会开始新的分支。"
+            "Back before \"{action}\". Space replays it. A new action starts a branch.",
+            "回到“{action}”之前。按空格会重放它，新的操作会开始一个分支。"
         ));
     }
 

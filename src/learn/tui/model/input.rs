@@ -3,7 +3,8 @@
 use ratatui::crossterm::event::KeyEvent;
 
 use super::Model;
-use crate::learn::tui::keys::{self, Action};
+use crate::learn::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
+use engine::base::Dur;
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
@@ -15,10 +16,23 @@ impl Model {
         if self.coach_key(key) {
             return;
         }
+        let is_repeat = self.playback.last_key.replace(key) == Some(key) && self.has_locked_key();
         match self.shortcut_of(key) {
+            // These keys do the opposite the second time.
+            Some(Action::KillOrStart | Action::FreezeOrResume) if is_repeat => {
+                self.playback.locked_for = self.playback.locked_for.max(KEY_REPEAT);
+            }
+            Some(action @ (Action::KillOrStart | Action::FreezeOrResume)) => {
+                self.playback.locked_for = LOCK_TIME;
+                self.run_shortcut(action);
+            }
             Some(action) => self.run_shortcut(action),
             None => self.prompt_key(key),
         }
+    }
+
+    pub(crate) fn has_locked_key(&self) -> bool {
+        self.playback.locked_for > Dur::ZERO
     }
 
     /// Returns the action of a key, or `None` if the key is for the prompt.

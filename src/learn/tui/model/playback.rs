@@ -25,6 +25,9 @@ pub(super) struct Playback {
     note_shown_for: Dur,
     /// Key presses that wait for the current seek to complete.
     queued_keys: VecDeque<KeyEvent>,
+    pub(super) last_key: Option<KeyEvent>,
+    /// The time left in which the last key does not count again, if it would do the opposite.
+    pub(super) locked_for: Dur,
 }
 
 impl Playback {

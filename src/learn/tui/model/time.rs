@@ -49,6 +49,7 @@ impl Model {
 
     pub(super) fn tick(&mut self, passed: Dur) {
         self.expire_note(passed);
+        self.playback.locked_for = self.playback.locked_for.saturating_sub(passed);
         if !self.playing || self.is_waiting() {
             return;
         }
