@@ -1,6 +1,7 @@
 //! Drops the notes that people write at the ends of pasted lines, such as `# fine` or `←这里`.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::kind::{INFO_SECTIONS, Kind, kind_of_line};
@@ -31,6 +32,7 @@ const LANDMARKS: [&str; 5] = [" slots | ", " slots)", "(using node ", "replica(s
 const CONTEXT: usize = 200;
 
 pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
+    let rows = RowCounts::of(lines);
     let mut previous = String::new();
     for index in 0..lines.len() {
         let precedes_ip = lines.get(index + 1).is_some_and(|next| next.text.starts_with("ip "));
@@ -52,7 +54,9 @@ pub(super) fn drop_notes(lines: &mut [Line<'_>]) {
             text.bytes().all(|b| b == b'?') || is_empty_value && text.starts_with('(');
         let start = match (find_row(text), name) {
             _ if is_stand_in => None,
-            (Some(row), _) => note_in_row(text, row).map(|at| with_foreign_slot(lines, text, at)),
+            (Some(row), _) => {
+                note_in_row(text, row).map(|at| rows.with_foreign_slot(text, row, at))
+            }
             (None, Some(name)) => {
                 marks(name, printed_part(name), true).next().map(|at| text.len() - name.len() + at)
             }
@@ -110,26 +114,48 @@ fn note_in_row(line: &str, row: usize) -> Option<usize> {
     (end < line.len()).then_some(end)
 }
 
-/// In `0-5460 8000 keys`, the number belongs to the note if another node has that slot. Takes the
-/// start of the note's words, and returns that of the whole note.
-fn with_foreign_slot(lines: &[Line<'_>], line: &str, start: usize) -> usize {
-    let (before, last) = line[..start].rsplit_once(' ').unwrap_or_default();
-    let precedes_word =
-        line[start..].strip_prefix(' ').is_some_and(|it| it.starts_with(char::is_alphanumeric));
-    let (Ok(slot), true) = (last.parse(), precedes_word) else { return start };
-    let id = |line: &str| Some(line[find_row(line)?..].split(' ').next()?.to_string());
-    let tables = lines.iter().filter(|other| id(&other.text) == id(line)).count();
-    let owners = lines.iter().filter(|other| lists_slot(&other.text, slot)).count();
-    if owners > tables { before.len() } else { start }
+/// Counts the rows of CLUSTER NODES in a paste, which may hold the tables of several nodes.
+#[derive(Default)]
+struct RowCounts {
+    per_id: BTreeMap<String, usize>,
+    per_slot: Vec<usize>,
 }
 
-fn lists_slot(row: &str, slot: u16) -> bool {
-    let (_, slots) = row.split_once("connected").unwrap_or_default();
-    let numbers = slots.split_ascii_whitespace().map(|word| {
-        word.split(|c: char| !c.is_ascii_digit() && c != '-').next().unwrap_or_default()
-    });
-    let mut ranges = numbers.map_while(|word| slot_range(word.trim_end_matches('-')));
-    ranges.any(|(first, last)| (first..=last).contains(&slot))
+impl RowCounts {
+    fn of(lines: &[Line<'_>]) -> RowCounts {
+        let mut counts = RowCounts { per_slot: vec![0; SLOTS.into()], ..RowCounts::default() };
+        for line in lines {
+            let Some(row) = find_row(&line.text) else { continue };
+            *counts.per_id.entry(id_in(&line.text[row..]).into()).or_default() += 1;
+            let (_, slots) = line.text.split_once("connected").unwrap_or_default();
+            let mut lowest = 0;
+            for word in slots.split_ascii_whitespace() {
+                let number = word.split(|c: char| !c.is_ascii_digit() && c != '-').next();
+                let range = slot_range(number.unwrap_or_default().trim_end_matches('-'));
+                let Some((first, last)) = range else { break };
+                for slot in first.max(lowest)..=last {
+                    counts.per_slot[usize::from(slot)] += 1;
+                    lowest = slot + 1;
+                }
+            }
+        }
+        counts
+    }
+
+    /// In `0-5460 8000 keys`, the number belongs to the note if another node has that slot. Takes
+    /// the start of the note's words, and returns that of the whole note.
+    fn with_foreign_slot(&self, line: &str, row: usize, start: usize) -> usize {
+        let (before, last) = line[..start].rsplit_once(' ').unwrap_or_default();
+        let precedes_word =
+            line[start..].strip_prefix(' ').is_some_and(|it| it.starts_with(char::is_alphanumeric));
+        let (Ok(slot), true) = (last.parse::<usize>(), precedes_word) else { return start };
+        let tables = self.per_id.get(id_in(&line[row..]));
+        if self.per_slot.get(slot) > tables { before.len() } else { start }
+    }
+}
+
+fn id_in(row: &str) -> &str {
+    row.split(' ').next().unwrap_or_default()
 }
 
 /// Returns the length of the link state and the slots with which `words` begin. Redis prints slots
