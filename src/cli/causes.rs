@@ -5,21 +5,21 @@ use serde::Serialize;
 
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::causes::describe_fault;
-use crate::analysis::explain::episodes::{Blame, Episode};
-use crate::analysis::explain::losses::{LostWrites, Removal};
+use crate::analysis::explain::episodes::{self, Blame, Episode};
+use crate::analysis::explain::losses::{Removal, ack_period, loss_events, removal};
 use crate::analysis::explain::summary::Summary;
 use crate::analysis::hindsight;
-use crate::support::report::{Report, counted};
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use engine::base::{halt, tr};
-use engine::check::ledger::LostData;
+use engine::check::ledger::{LossGroup, LostData};
 use engine::check::recovery::RunLength;
 use engine::check::{Outcome, Script};
 use engine::rerun::{Budget, OneByOne};
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind, Miss};
 
-/// The number of causes that `-v` lists.
-const MAX_VERBOSE_LOSSES: usize = 20;
+/// The number of groups of lost writes that get a row without `-v`.
+const MAX_LOSSES: usize = 2;
 /// The events that reruns may take, unless `--budget` says otherwise. They take a few seconds.
 pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
 
@@ -34,27 +34,47 @@ pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, event
     found.unwrap_or_else(|_| within(Budget::new(0, &OneByOne)))
 }
 
-/// Adds why writes were lost. Without `-v`, only for the largest loss.
+/// Adds a row for each group of lost writes. Without `-v`, the smaller ones share the last row.
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
-    let losses = summary.losses.as_deref().unwrap_or_default();
-    let most = if report.is_verbose() { MAX_VERBOSE_LOSSES } else { 1 };
-    let (shown, omitted) = losses.split_at(most.min(losses.len()));
-    if let Some((last, others)) = shown.split_last() {
-        for lost in others {
-            report.text(lost.describe(w));
+    let mut losses = summary.losses.clone().unwrap_or_default();
+    let has_room = report.is_verbose() || losses.len() <= MAX_LOSSES + 1;
+    let rest = if has_room { Vec::new() } else { losses.split_off(MAX_LOSSES) };
+    losses.sort_by_key(|lost| lost.ack_times());
+    let mut table = Table::new([
+        Column::right(tr!("lost", "丢失")),
+        Column::fixed(tr!("acknowledged", "确认时间")),
+        Column::fixed(tr!("by", "确认者")),
+        Column::right(tr!("at", "时间")),
+        Column::left(tr!("what happened", "发生了什么")),
+    ]);
+    for lost in &losses {
+        let mut writes = vec![grouped(lost.count), ack_period(w, lost), ack_node(w, lost)];
+        for (at, event) in loss_events(w, lost.loss) {
+            let at = at.map(|at| episodes::since_formed(w, at).readable());
+            table.row(writes.into_iter().chain([at.unwrap_or_default(), event]));
+            writes = vec![String::new(); 3];
         }
-        let hint = omission_hint(report, omitted).unwrap_or_default();
-        report.text(last.describe(w) + &hint);
+    }
+    if !rest.is_empty() {
+        let mut cells = vec![Cell::from(grouped(rest.iter().map(|lost| lost.count).sum::<u64>()))];
+        cells.resize(4, Cell::default());
+        cells.push(Cell::new(
+            Tone::Dim,
+            tr!("in {} smaller groups: -v", "另有 {} 组：-v", rest.len()),
+        ));
+        table.row(cells);
+    }
+    if !losses.is_empty() {
+        report.blank();
+        report.table(table);
     }
     report.blank();
 }
 
-/// Says where to find the losses that the report leaves out, if there are any.
-fn omission_hint(report: &Report, omitted: &[LostWrites]) -> Option<String> {
-    let count: u64 = omitted.iter().map(|lost| lost.count).sum();
-    let writes = counted(count, "more lost write", "次丢失的写入");
-    let option = if report.is_verbose() { "--format json" } else { "-v" };
-    (count > 0).then(|| tr!(" ({writes}: {option})", "（另有 {writes}：{option}）"))
+fn ack_node(w: &World, lost: &LossGroup) -> String {
+    let known = lost.loss.acked_by.filter(|&node| w.hosts.get(node).is_some());
+    let node = known.map_or("?", |node| w.names.host_name(node));
+    if lost.is_of_commands { tr!("{node} (command)", "{node}（命令）") } else { node.into() }
 }
 
 /// A fault or a command that is behind a harm.
@@ -142,23 +162,34 @@ struct RemovalJson<'a> {
 impl LossJson<'_> {
     /// Must be called in English.
     pub fn all<'a>(w: &'a World, summary: &Summary, blame: &Blame) -> Vec<LossJson<'a>> {
-        let removal = |Removal { node, at, is_by_sync }| RemovalJson {
+        let removal_json = |Removal { node, at, is_by_sync }| RemovalJson {
             node: w.names.host_name(node),
             event: if is_by_sync { "full-sync" } else { "stop" },
             at_ms: since_formed(w, at),
         };
-        let json = |lost: &LostWrites| LossJson {
+        let json = |lost: &LossGroup| LossJson {
             writes: lost.count,
             cause: lost.loss.cause.name(),
-            acked_by: names(w, &lost.acked_by),
+            acked_by: names(w, &lost.loss.acked_by),
             last_ack_ms: since_formed(w, lost.loss.last_ack),
             at_ms: since_formed(w, lost.loss.at.max(lost.loss.last_ack)),
-            removal: lost.removal.map(removal),
+            removal: removal(w, lost.loss).map(removal_json),
             faults: FaultJson::all(w, blame.of(Episode::loss(w, lost))),
-            text: lost.describe(w),
+            text: loss_text(w, lost),
         };
-        summary.losses.iter().flatten().map(json).collect()
+        summary.losses.iter().flatten().filter(|lost| !lost.is_of_commands).map(json).collect()
     }
+}
+
+fn loss_text(w: &World, lost: &LossGroup) -> String {
+    let writes = counted(lost.count, "lost write", "次写入丢失");
+    let mut text =
+        format!("{writes}, acknowledged by {} ({})", ack_node(w, lost), ack_period(w, lost));
+    for (at, event) in loss_events(w, lost.loss) {
+        let at = at.map(|at| format!(" ({})", episodes::since_formed(w, at).readable()));
+        text += &format!("; {event}{}", at.unwrap_or_default());
+    }
+    text + "."
 }
 
 /// Declared data, or keys of commands, that a master lacked when it began to serve.

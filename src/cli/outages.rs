@@ -1,30 +1,25 @@
 //! The outages of a run, as `run` and `explain` print them for people and for programs.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::episodes::{Blame, Episode};
-use crate::analysis::explain::outage::{
-    self, spared_sentence, stalls_sentence, story, why_on_replica, why_stuck,
-};
+use crate::analysis::explain::outage::{self, stalls_sentence, story, why_on_replica, why_stuck};
 use crate::analysis::explain::summary::Summary;
 use crate::slot::SLOTS;
-use crate::support::report::{
-    Cell, Column, Report, Table, Tone, abbreviated_names, counted, grouped,
-};
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use engine::base::tr;
-use engine::service::{Account, Outage, Reason, Span};
+use engine::service::{Account, MIN_OUTAGE, Outage, Reason, Span};
 use engine::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
 pub(super) const MAX_ROWS: usize = 3;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
-/// The number of slots that are down counts as steady if its mean is this share of its maximum.
-const STEADY_PERCENT: u64 = 90;
 
 struct OutageRow {
     span: Span,
@@ -93,40 +88,41 @@ fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
     rows
 }
 
-/// Says how many slots were down at once.
+/// Says how many slots were down for the longest time, and the most that were, or else the next
+/// most common number.
 fn extent(outage: &Outage) -> String {
-    let most = u64::from(outage.most_slots);
-    let mean = outage.slot_time / outage.span.length().0.max(1);
-    let has_varied = mean * 100 < most * STEADY_PERCENT;
-    if has_varied {
-        format!("≤{}", grouped(most))
-    } else if outage.most_slots == SLOTS {
-        tr!("all", "全部")
-    } else {
-        grouped(most)
+    let number =
+        |slots| if slots == SLOTS { tr!("all", "全部") } else { grouped(u64::from(slots)) };
+    let mut times =
+        Vec::from_iter(outage.time_by_slots.iter().map(|(&slots, &time)| (slots, time)));
+    times.sort_by_key(|&(_, time)| Reverse(time));
+    let (usual, _) = times.remove(0);
+    times.retain(|&(_, time)| time >= MIN_OUTAGE);
+    let most = times.iter().filter(|&&(slots, _)| slots > usual).max();
+    let common = times.first().filter(|&&(_, time)| time * 10 >= outage.span.length());
+    let usual = number(usual);
+    match most.or(common) {
+        Some(&(other, _)) => tr!("{usual}, at times {}", "{usual}，一度 {}", number(other)),
+        None => usual,
     }
 }
 
-/// Adds what else clients met: stalls, for whom the outage was shorter, and how some were stuck.
-/// Without `-v`, only for the one that was stuck for the longest time.
+/// Adds what else clients met: stalls, and why some were stuck.
 pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
     if let Some(sentence) = stalls_sentence(&summary.account) {
         report.text(sentence);
     }
-    if let Some(sentence) = summary.account.longest_outage().and_then(|o| spared_sentence(w, o)) {
-        report.text(sentence);
+    let mut by_setback: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for stuck in &summary.stuck {
+        by_setback.entry(stuck.setback).or_default().push(stuck.client);
+    }
+    for (setback, mut clients) in by_setback {
+        clients.sort();
+        report.text(why_stuck(w, &clients, setback));
     }
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
-    for stuck in summary.stuck.iter().take(most) {
-        report.text(why_stuck(w, stuck));
-        if let Some(why) = why_on_replica(w, stuck) {
-            report.text(why);
-        }
-    }
-    if summary.stuck.len() > most {
-        let others = summary.stuck[most..].iter().map(|stuck| w.names.host_name(stuck.client));
-        let others = abbreviated_names(&Vec::from_iter(others));
-        report.text(tr!("Also stuck: {others}.", "同样写不进去的还有 {others}。"));
+    for why in summary.stuck.iter().filter_map(|stuck| why_on_replica(w, stuck)).take(most) {
+        report.text(why);
     }
 }
 
@@ -237,7 +233,7 @@ impl ServiceJson<'_> {
                 from_ms,
                 to_ms,
                 own_part_ms: ms(stuck.own_part),
-                why: why_stuck(w, &stuck),
+                why: why_stuck(w, &[stuck.client], stuck.setback),
             });
         }
         ServiceJson {

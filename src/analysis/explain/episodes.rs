@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::losses::{LostWrites, lost_writes};
+use super::losses::lost_writes;
 use engine::base::{Dur, SimTime};
-use engine::check::{self, Outcome};
+use engine::check::{self, Outcome, ledger::LossGroup};
 use engine::rerun::{Amount, first_master};
 use engine::service::{self, Account, Reason, Span};
 use engine::trace::HostId;
@@ -49,7 +49,8 @@ impl Episode {
         for outage in Account::of(w).outages {
             all.extend(outage.causes.iter().map(|&(cause, span)| Episode::outage(w, cause, span)));
         }
-        all.extend(lost_writes(w, &outcome.book).iter().map(|lost| Episode::loss(w, lost)));
+        let losses = lost_writes(w, &outcome.book).into_iter().filter(|it| !it.is_of_commands);
+        all.extend(losses.map(|lost| Episode::loss(w, &lost)));
         all.sort();
         all
     }
@@ -65,7 +66,7 @@ impl Episode {
         }
     }
 
-    pub fn loss(w: &World, lost: &LostWrites) -> Episode {
+    pub fn loss(w: &World, lost: &LossGroup) -> Episode {
         let loss = lost.loss;
         let master = loss.course.master();
         Episode {

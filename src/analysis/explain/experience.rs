@@ -264,7 +264,7 @@ impl Experience {
         let count = self.syncs.count(Some(cause));
         let syncs = counted(count, "full synchronisation", "次全量同步");
         let why = cause.clause();
-        (count > 0).then(|| tr!("Cause of {syncs}: {why}.", "{syncs}的原因：{why}。"))
+        (count > 0).then(|| tr!("{syncs} began because {why}.", "进行 {syncs}的原因：{why}。"))
     }
 
     fn lag_sentence(&self) -> Option<String> {

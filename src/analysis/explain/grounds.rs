@@ -18,7 +18,7 @@ const STATE_DELAY: Dur = Dur::ms(200);
 /// The effects of a master's absence end within this time of it.
 const RECOVERY_DELAY: Dur = Dur::secs(1);
 
-/// The masters that had the same thing wrong with them during an outage.
+/// The masters with which the same thing went wrong at about the same time of an outage.
 pub(crate) struct Ground {
     pub reason: Reason,
     pub backdrop: Option<Backdrop>,
@@ -60,7 +60,12 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
             Reason::Refuses(Refusal::ClusterDown) => why_cluster_down(w, master, span),
             _ => None,
         };
-        match grounds.iter_mut().find(|it| it.reason == reason && it.backdrop == backdrop) {
+        let is_same = |it: &&mut Ground| {
+            let is_together = span.from.since(it.began) * 5 <= outage.span.length();
+            (it.reason, it.backdrop) == (reason, backdrop)
+                && (is_together || it.masters.contains(&master))
+        };
+        match grounds.iter_mut().find(is_same) {
             Some(known) => {
                 if !known.masters.contains(&master) {
                     known.masters.push(master);

@@ -2,18 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::losses::LostWrites;
 use super::outage::names;
-use crate::support::report::abbreviated_names;
 use engine::base::{Dur, tr};
-use engine::check::ledger::LossCourse;
+use engine::check::ledger::{LossCourse, LossGroup, longest_gaps};
 use engine::redis::tools::clients::{LibraryRules, history::Setback};
-use engine::service::{Account, MIN_OUTAGE, Outage, StuckClient};
+use engine::service::{Account, MIN_OUTAGE, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
-
-/// A client was spared if its part of an outage was shorter by more than this.
-const SPARED_MARGIN: Dur = Dur::secs(1);
 
 /// Says how long writes were down. `None` if they never were.
 pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
@@ -52,7 +47,7 @@ pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
 pub(crate) fn second_master_sentence(
     w: &World,
     account: &Account,
-    losses: &[LostWrites],
+    losses: &[LossGroup],
 ) -> Option<String> {
     let (masters, total) = second_masters(account, losses);
     if masters.is_empty() {
@@ -67,7 +62,7 @@ pub(crate) fn second_master_sentence(
 }
 
 /// Returns the masters that took lost writes beside another master, and for how long in all.
-fn second_masters(account: &Account, losses: &[LostWrites]) -> (BTreeSet<HostId>, Dur) {
+fn second_masters(account: &Account, losses: &[LossGroup]) -> (BTreeSet<HostId>, Dur) {
     let mut masters = BTreeSet::new();
     let mut total = Dur::ZERO;
     for time in account.splits() {
@@ -100,25 +95,39 @@ pub(crate) fn split_sentence(account: &Account) -> Option<String> {
     })
 }
 
-/// Names the client that was stuck for the longest time.
-pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> String {
+/// Gives the longest gap of a stuck client, unless it was idle for most of that time.
+pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> Option<String> {
     let client = w.names.host_name(stuck.client);
-    let time = stuck.span.length().readable();
-    if stuck.span.is_over {
-        tr!("{client} was stuck for {time}.", "{client} 有 {time} 无法写入。")
-    } else {
-        tr!("{client} is still stuck after {time}.", "{client} 已有 {time} 无法写入，仍未恢复。")
+    let Some(gap) = longest_gaps(w).find(|&(host, _)| host == stuck.client)?.1 else {
+        return Some(tr!(
+            "The client \"{client}\" could never write.",
+            "客户端“{client}”始终无法写入。"
+        ));
+    };
+    if gap > stuck.span.length() * 2 {
+        return None;
     }
+    let gap = gap.readable();
+    Some(if stuck.span.is_over {
+        tr!(
+            "The client \"{client}\" could not write for {gap}.",
+            "客户端“{client}”有 {gap} 无法写入。"
+        )
+    } else {
+        tr!(
+            "The client \"{client}\" could not write for {gap}, and still cannot.",
+            "客户端“{client}”已有 {gap} 无法写入，仍未恢复。"
+        )
+    })
 }
 
-/// Says what a stuck client met. Only a rerun can tell which setting is to blame.
-pub(crate) fn why_stuck(w: &World, stuck: &StuckClient) -> String {
-    let client = w.names.host_name(stuck.client);
-    let time = stuck.own_part.rounded();
-    let setback = describe_setback(stuck);
+/// Says what some stuck clients met. Only a rerun can tell which setting is to blame.
+pub(crate) fn why_stuck(w: &World, clients: &[HostId], setback: Setback) -> String {
+    let clients = names(w, clients);
+    let setback = describe_setback(setback);
     tr!(
-        "For {time}, the servers accepted writes, but {client} could not write: {setback}.",
-        "有 {time} 服务器可以接受写入，{client} 却写不进去：{setback}。"
+        "Even while the servers were ready, {clients} could not write: {setback}.",
+        "即使服务器可以接受写入，{clients} 也写不进去：{setback}。"
     )
 }
 
@@ -128,20 +137,21 @@ pub(crate) fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
     if stuck.setback != Setback::ReadOnly {
         return None;
     }
+    let client = w.names.host_name(stuck.client);
     if let Some(endpoint) = app.endpoint
         && (endpoint.closes_connections || !app.stays_on_replica())
     {
         let time = endpoint.moves_after.readable();
         return Some(tr!(
-            "Its address follows a new master only after {time} (`moves-after`).",
-            "它的地址要过 {time} 才指向新的主节点（`moves-after`）。"
+            "The address of {client} follows a new master only after {time} (`moves-after`).",
+            "{client} 的地址要过 {time} 才指向新的主节点（`moves-after`）。"
         ));
     }
     if !app.stays_on_replica() {
         return None;
     }
     let has_library = app.rules.name != LibraryRules::PLAIN.name;
-    let library = if has_library { app.rules.name } else { w.names.host_name(stuck.client) };
+    let library = if has_library { app.rules.name } else { client };
     Some(match app.rules.standalone.reconnect_option {
         Some(option) => tr!(
             "{library} keeps such a connection, unless {option} is set (`reconnect-on-readonly`).",
@@ -155,63 +165,15 @@ pub(crate) fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
     })
 }
 
-pub(crate) fn describe_setback(stuck: &StuckClient) -> String {
-    match stuck.setback {
+pub(crate) fn describe_setback(setback: Setback) -> String {
+    match setback {
         Setback::Unconfirmed => {
-            tr!("too few replicas confirmed its writes", "确认写入的从节点不够")
+            tr!("too few replicas confirmed the writes", "确认写入的从节点不够")
         }
-        Setback::Waited => tr!("its commands waited for replies", "它的命令一直在等待回复"),
+        Setback::Waited => tr!("mostly no replies", "大多是等不到回复"),
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
         }
-        Setback::Failed => tr!("its commands got errors", "它的命令收到的是错误"),
-    }
-}
-
-/// Says for which clients an outage was much shorter than for the others, if it was for any.
-pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
-    let ClientImpact { hit, spared, longest_spared: longest } = ClientImpact::of(w, outage);
-    if hit.is_empty() || spared.is_empty() {
-        return None;
-    }
-    let hit = abbreviated_names(&hit);
-    let spared = abbreviated_names(&spared);
-    if longest == Dur::ZERO {
-        return Some(tr!(
-            "The outage affected {hit}, but not {spared}.",
-            "不可用只影响了 {hit}，没有影响 {spared}。"
-        ));
-    }
-    let longest = longest.readable();
-    let whole = outage.span.length().readable();
-    Some(tr!(
-        "The outage lasted {whole} for {hit}, and {longest} for {spared}.",
-        "对 {hit} 来说不可用时间有 {whole}，对 {spared} 来说只有 {longest}。"
-    ))
-}
-
-/// The names of the clients, by how much of an outage they have suffered.
-struct ClientImpact<'a> {
-    hit: Vec<&'a String>,
-    spared: Vec<&'a String>,
-    longest_spared: Dur,
-}
-
-impl<'a> ClientImpact<'a> {
-    fn of(w: &'a World, outage: &Outage) -> ClientImpact<'a> {
-        let mut hit = Vec::new();
-        let mut spared = Vec::new();
-        let mut longest_spared = Dur::ZERO;
-        for client in &w.plan.clients {
-            let span = w.host(&client.name).and_then(|host| outage.clients.get(&host));
-            let length = span.map_or(Dur::ZERO, |span| span.length());
-            if length + SPARED_MARGIN < outage.span.length() {
-                spared.push(&client.name);
-                longest_spared = longest_spared.max(length);
-            } else {
-                hit.push(&client.name);
-            }
-        }
-        ClientImpact { hit, spared, longest_spared }
+        Setback::Failed => tr!("mostly errors", "大多是收到错误"),
     }
 }

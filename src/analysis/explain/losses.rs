@@ -1,41 +1,17 @@
-//! How writes were lost: who acknowledged them and in which situation, and what removed the last
-//! copy.
+//! The groups of lost writes: who acknowledged them and when, and the events that erased them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::causes::{describe_faults, has_one_fault};
+use super::episodes::since_formed;
 use super::outage::names;
 use crate::support::report::{bytes, counted};
 use engine::base::{Id as _, SimTime, tr};
-use engine::check::ledger::{Loss, LossCourse, LostData};
+use engine::check::ledger::{Loss, LossCourse, LossGroup, LostData};
 use engine::check::{Book, Cause};
-use engine::service::syncs::Syncs;
 use engine::trace::{Fact, HostId};
 use engine::world::World;
-use engine::world::journal::FaultKind;
 use engine::world::probe::stances::Role;
-
-/// Writes that were lost in the same way.
-#[derive(Clone, Debug)]
-pub(crate) struct LostWrites {
-    pub count: u64,
-    pub loss: Loss,
-    pub acked_by: BTreeSet<HostId>,
-    lag: Option<Lag>,
-    /// `None` if a node still has them, or the trace does not show it.
-    pub removal: Option<Removal>,
-}
-
-/// Why a successor did not receive the writes of its master.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Lag {
-    CutOff,
-    Down,
-    Frozen,
-    SlowLink,
-    OutOfSync,
-}
 
 /// The event that removed the last copy.
 #[derive(Clone, Copy, Debug)]
@@ -47,52 +23,14 @@ pub(crate) struct Removal {
 }
 
 /// Returns the losses of a run, the largest first.
-pub(super) fn lost_writes(w: &World, book: &Book) -> Vec<LostWrites> {
-    let losses = book.losses(w);
-    if losses.is_empty() {
-        return Vec::new();
-    }
-    let syncs = Syncs::of(w);
-    let mut all: Vec<LostWrites> = Vec::new();
-    for (loss, count) in losses {
-        let lag = lag(w, &syncs, loss);
-        let is_same = |known: &&mut LostWrites| {
-            let Loss { cause, course, copy_on, .. } = known.loss;
-            (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on) && known.lag == lag
-        };
-        if let Some(known) = all.iter_mut().find(is_same) {
-            known.count += count;
-            known.acked_by.extend(loss.acked_by);
-            known.loss.last_ack = known.loss.last_ack.max(loss.last_ack);
-        } else {
-            let acked_by = BTreeSet::from_iter(loss.acked_by);
-            all.push(LostWrites { count, loss, acked_by, lag, removal: removal(w, loss) });
-        }
-    }
+pub(super) fn lost_writes(w: &World, book: &Book) -> Vec<LossGroup> {
+    let mut all = book.losses(w);
     all.sort_by_key(|lost| Reverse(lost.count));
     all
 }
 
-/// Returns the situation of a successor when the writes that it lacked were acknowledged.
-fn lag(w: &World, syncs: &Syncs, loss: Loss) -> Option<Lag> {
-    let LossCourse::Unreplicated { master, successor, .. } = loss.course else { return None };
-    let at = loss.last_ack;
-    let faults = || w.journal.in_force(at);
-    let is_on_link = |kind| faults().any(|it| it.kind == kind && it.is_between(master, successor));
-    if w.stances.at(successor, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
-        Some(Lag::Down)
-    } else if is_on_link(FaultKind::Cut) {
-        Some(Lag::CutOff)
-    } else if faults().any(|it| it.kind.freezes_process() && it.node == Some(successor)) {
-        Some(Lag::Frozen)
-    } else if is_on_link(FaultKind::Delay) {
-        Some(Lag::SlowLink)
-    } else {
-        syncs.gap_at(successor, at).map(|_| Lag::OutOfSync)
-    }
-}
-
-fn removal(w: &World, loss: Loss) -> Option<Removal> {
+/// Returns `None` if a node still has the writes, or the trace does not show it.
+pub(crate) fn removal(w: &World, loss: Loss) -> Option<Removal> {
     let (node, mut since) = match loss.copy_on {
         Some(replica) => (replica, loss.at),
         None => (loss.course.master()?, loss.last_ack),
@@ -141,94 +79,69 @@ pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<Strin
     })
 }
 
-impl LostWrites {
-    /// Says how the writes were lost. If the run has only one fault, names it too.
-    pub fn describe(&self, w: &World) -> String {
-        let lost_at = self.loss.at.max(self.loss.last_ack);
-        let faults = Vec::from_iter(w.journal.during(SimTime::ZERO, lost_at));
-        let writes = counted(self.count, "lost write", "次写入丢失");
-        let mut course = self.course_clause(w);
-        let mut text = if faults.is_empty() || !has_one_fault(w) {
-            tr!("{writes}: {course}.", "{writes}：{course}。")
-        } else {
-            // The other courses begin with the name of a node, and so can begin a sentence.
-            if self.loss.course == LossCourse::Other {
-                course = tr!("In short, {course}", "{course}");
-            }
-            let faults = describe_faults(w, &faults);
-            tr!("Cause of {writes}: {faults}. {course}.", "{writes}的原因：{faults}。{course}。")
-        };
-        if let Some(Removal { node, at, is_by_sync: true }) = self.removal {
-            let node = w.names.host_name(node);
-            let at = at.since(w.formed_at.unwrap_or_default()).readable();
-            text += &tr!(
-                " A full synchronisation erased them on {node} at {at}.",
-                "{at} 时，全量同步清除了 {node} 上的这些写入。"
-            );
-        }
-        text
-    }
+/// Says when the first and the last of some lost writes were acknowledged.
+pub(crate) fn ack_period(w: &World, lost: &LossGroup) -> String {
+    let time = |at| since_formed(w, at).readable();
+    let Some((first, last)) = lost.ack_times() else {
+        return tr!("until {}", "{} 之前", time(lost.loss.last_ack));
+    };
+    let [first, last] = [first, last].map(time);
+    if first == last { first } else { tr!("{first} to {last}", "{first} 至 {last}") }
+}
 
-    fn course_clause(&self, w: &World) -> String {
-        let name = |node| w.names.host_name(node);
-        match self.loss.course {
-            LossCourse::Unreplicated { master, successor, had_restarted } => {
-                let successor = name(successor);
-                let acknowledgement = self.acknowledgement(w, name(master), successor);
-                let takeover = self.takeover_clause(w, successor, had_restarted);
-                tr!("{acknowledgement}, and {takeover}", "{acknowledgement}；{takeover}")
-            }
-            LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
-                let [master, owner] = [master, owner].map(name);
-                tr!(
-                    "{master} acknowledged them after {owner} had replaced it",
-                    "{master} 被 {owner} 接替之后，仍确认了这些写入"
-                )
-            }
-            LossCourse::Stray { master, .. } => tr!(
-                "{} acknowledged them while another node was the master",
-                "{} 确认这些写入时，主节点是另一个节点",
-                name(master)
-            ),
-            LossCourse::Restart { master } if self.loss.cause == Cause::EmptyRestart => {
-                tr!("{} came back without them", "{} 重启后没有这些写入", name(master))
-            }
-            LossCourse::Restart { master } => tr!(
-                "{} came back from a file that lacked them",
-                "{} 重启时加载的文件里没有这些写入",
-                name(master)
-            ),
-            LossCourse::Other => self.loss.cause.explanation().to_string(),
-        }
+/// Returns the event that lost the writes, and the synchronisation that overwrote their last copy.
+/// The first has no time if the loss was only noticed later.
+pub(crate) fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String)> {
+    let mut events = vec![(time_of_loss(w, loss), describe_loss(w, loss))];
+    if let Some(Removal { node, at, is_by_sync: true }) = removal(w, loss) {
+        let node = w.names.host_name(node);
+        let text = tr!("a full synchronisation overwrote {node}", "全量同步覆盖了 {node} 的数据");
+        events.push((Some(at), text));
     }
+    events
+}
 
-    fn takeover_clause(&self, w: &World, successor: &str, had_restarted: bool) -> String {
-        let mut takeover = if had_restarted {
+fn time_of_loss(w: &World, loss: Loss) -> Option<SimTime> {
+    match (loss.course, loss.cause) {
+        (LossCourse::Restart { master }, _) => {
+            let own = w.trace.events.iter().filter(|it| it.host == master && it.at <= loss.at);
+            own.filter(|it| matches!(it.fact, Fact::Started { .. })).map(|it| it.at).next_back()
+        }
+        (LossCourse::Stray { was_replaced: false, .. }, _)
+        | (LossCourse::Other, Cause::Overtaken | Cause::Unexplained) => None,
+        _ => Some(loss.at),
+    }
+}
+
+fn describe_loss(w: &World, loss: Loss) -> String {
+    let name = |node| w.names.host_name(node);
+    match loss.course {
+        LossCourse::Unreplicated { successor, .. } => {
+            let new = name(successor);
+            let takeover = if loss.cause == Cause::PromotedWithoutData {
+                tr!("{new} took over before it had synced", "{new} 还没同步就接替了")
+            } else {
+                tr!("{new} took over without them", "{new} 没有这些写入就接替了")
+            };
+            match loss.copy_on.map(name) {
+                Some(other) => tr!("{takeover} ({other} had them)", "{takeover}（{other} 上有）"),
+                None => takeover,
+            }
+        }
+        LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
+            tr!("{} had already replaced {}", "{} 已经接替了 {}", name(owner), name(master))
+        }
+        LossCourse::Stray { .. } => tr!("another node was the master", "主节点是另一个节点"),
+        LossCourse::Restart { master } if loss.cause == Cause::EmptyRestart => {
+            tr!("{} restarted without data", "{} 重启后没有数据", name(master))
+        }
+        LossCourse::Restart { master } => {
             tr!(
-                "{successor} took over without them after its own restart",
-                "{successor} 重启后没有这些写入就接替了"
+                "{} restarted from a file without them",
+                "{} 重启，文件里没有这些写入",
+                name(master)
             )
-        } else {
-            tr!("{successor} took over without them", "{successor} 没有这些写入就接替了")
-        };
-        if let Some(other) = self.loss.copy_on.map(|node| w.names.host_name(node)) {
-            takeover += &tr!(", although {other} had them", "，尽管 {other} 收到了");
         }
-        takeover
-    }
-
-    fn acknowledgement(&self, w: &World, master: &str, replica: &str) -> String {
-        let by = names(w, &self.acked_by);
-        let situation = match self.lag {
-            Some(Lag::CutOff) => {
-                tr!("{replica} was cut off from {master}", "{replica} 与 {master} 之间网络不通")
-            }
-            Some(Lag::Down) => tr!("{replica} was down", "{replica} 下线"),
-            Some(Lag::Frozen) => tr!("{replica} was frozen", "{replica} 卡住"),
-            Some(Lag::SlowLink) => tr!("the link to {replica} was slow", "到 {replica} 的链路很慢"),
-            Some(Lag::OutOfSync) => tr!("{replica} was out of sync", "{replica} 没有同步"),
-            None => return tr!("{by} acknowledged them", "{by} 确认了这些写入"),
-        };
-        tr!("{by} acknowledged them while {situation}", "{by} 在 {situation}期间确认了这些写入")
+        LossCourse::Other => loss.cause.explanation().to_string(),
     }
 }

@@ -5,24 +5,26 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
-    describe_setback, outages_sentence, second_master_sentence, spared_sentence, split_sentence,
-    stalls_sentence, stuck_sentence, why_on_replica, why_stuck,
+    describe_setback, outages_sentence, second_master_sentence, split_sentence, stalls_sentence,
+    stuck_sentence, why_on_replica, why_stuck,
 };
 use super::recap::{KeyMoment, Recap};
 use crate::support::report::{abbreviated_names, counted};
-use engine::base::tr;
+use engine::base::{Dur, tr};
 use engine::service::{MIN_OUTAGE, Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
+/// A sentinel sees within this time that the replica has become a master.
+const PROMOTION_DELAY: Dur = Dur::secs(2);
 
 /// Says what caused an outage, and which of the `failovers` took place in it.
 pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
     let mut grounds = grounds(w, outage);
     let own = failovers_in(w, outage, &grounds, failovers);
-    let mut moments = Vec::from_iter(describe_failovers(&own));
+    let mut moments = Vec::from_iter(describe_failovers(w, &own, &grounds));
     let left_out = grounds.len().saturating_sub(MAX_REASONS);
     keep_longest(&mut grounds);
     for ground in &grounds {
@@ -45,8 +47,12 @@ fn keep_longest(grounds: &mut Vec<Ground>) {
 }
 
 /// Names one failover, or counts several, at the time of the last promotion.
-fn describe_failovers(failovers: &[&Recap]) -> Option<KeyMoment> {
-    let at = failovers.last()?.milestones.promoted?;
+fn describe_failovers(w: &World, failovers: &[&Recap], grounds: &[Ground]) -> Option<KeyMoment> {
+    let last = failovers.last()?;
+    let promoted = last.milestones.promoted?;
+    let successor = w.host(last.successor.as_ref()?)?;
+    let as_master = grounds.iter().filter(|it| it.masters == [successor]).map(|it| it.began);
+    let at = as_master.filter(|&at| promoted <= at + PROMOTION_DELAY).fold(promoted, Ord::min);
     let text = match failovers {
         [only] => only.replacement()?,
         _ => counted(failovers.len(), "failover", "次故障转移"),

@@ -16,7 +16,7 @@
 use super::experience::overload_sentence;
 use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::fates::MasterFates;
-use super::losses::{LostWrites, lost_data_sentence, lost_sentence, lost_writes};
+use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
@@ -25,7 +25,7 @@ use super::{forms_in_part, lost_masters, waits_for};
 use crate::support::report::{Report, abbreviated_names, counted};
 use engine::base::{SimTime, tr};
 use engine::check::Book;
-use engine::check::ledger::LostData;
+use engine::check::ledger::{LossGroup, LostData};
 use engine::service::{Account, Reason, Refusal, Service, Span, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
@@ -38,10 +38,8 @@ pub(crate) struct Summary {
     /// The worst comes first.
     pub stuck: Vec<StuckClient>,
     /// The largest comes first. `None` if no writes were counted.
-    pub losses: Option<Vec<LostWrites>>,
+    pub losses: Option<Vec<LossGroup>>,
     pub lost_data: Vec<LostData>,
-    /// The number of acknowledged writes of the scenario's commands that were lost.
-    pub lost_commands: u64,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -95,7 +93,6 @@ impl Summary {
             account,
             losses: None,
             lost_data: Vec::new(),
-            lost_commands: 0,
             failovers,
             attempts,
             isolated: isolated_masters(w, &service, &lost),
@@ -108,15 +105,15 @@ impl Summary {
     /// Adds the lost writes and data. The book must be closed.
     pub fn add_losses(&mut self, w: &World, book: &Book) {
         self.lost_data = book.lost_data(w);
-        self.lost_commands = book.lost_commands(w).len() as u64;
-        if engine::check::ledger(w, book, None).sent > 0 {
-            self.losses = Some(lost_writes(w, book));
+        let losses = lost_writes(w, book);
+        if !losses.is_empty() || engine::check::ledger(w, book, None).sent > 0 {
+            self.losses = Some(losses);
         }
     }
 
     /// Returns the number of acknowledged writes that clients and commands have lost.
     pub fn lost_writes(&self) -> u64 {
-        self.losses.iter().flatten().map(|lost| lost.count).sum::<u64>() + self.lost_commands
+        self.losses.iter().flatten().map(|lost| lost.count).sum()
     }
 
     /// Returns the failover with the longest outage, and among those the one that took longest.
@@ -174,7 +171,7 @@ impl Summary {
         if self.account.outages.is_empty() && !self.failovers.is_empty() {
             sentences.push(tr!("There was no outage.", "服务没有中断。"));
         }
-        sentences.extend(self.stuck.first().map(|stuck| stuck_sentence(w, stuck)));
+        sentences.extend(self.stuck.first().and_then(|stuck| stuck_sentence(w, stuck)));
         sentences.join(&tr!(" ", ""))
     }
 

@@ -383,7 +383,7 @@ kinds! {
     // A rare event is missing.
     did_not_occur()
         "not in this run" =>
-        "it did not occur in this run",
+        "it did not happen in this run",
         "本次运行中没有出现";
 }
 

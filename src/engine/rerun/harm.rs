@@ -156,7 +156,8 @@ fn time_out_of_sync(w: &World) -> Amount {
 }
 
 fn mean_slots_down(account: &Account) -> u64 {
-    let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
+    let times = account.outages.iter().flat_map(|outage| &outage.time_by_slots);
+    let slot_time: u64 = times.map(|(&slots, time)| u64::from(slots) * time.0).sum();
     slot_time / account.downtime().0.max(1)
 }
 

@@ -35,10 +35,8 @@ pub struct Outage {
     pub span: Span,
     /// The slots that were affected at any time. Outside a cluster, these are all.
     pub slots: SlotSet,
-    /// The most slots that were not served at once, for more than latency.
-    pub most_slots: u16,
-    /// The sum of the times for which each slot was not served, in µs.
-    pub slot_time: u64,
+    /// For how long each number of slots was not served.
+    pub time_by_slots: BTreeMap<u16, Dur>,
     /// The clients that were affected, each with the part of the outage in which it was.
     pub clients: BTreeMap<HostId, Span>,
     /// In the order in which they began. They may overlap.

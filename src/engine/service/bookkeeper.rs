@@ -50,7 +50,7 @@ impl Bookkeeper {
         let elapsed = now.since(self.since);
         self.since = now;
         if let Some(outage) = &mut self.outage {
-            outage.count_time(elapsed);
+            *outage.outage.time_by_slots.entry(outage.unserved).or_default() += elapsed;
         }
         if self.is_split
             && let Some(time) = &mut self.two_masters
@@ -113,20 +113,12 @@ impl OpenOutage {
         let outage = Outage {
             span: Span::beginning_at(now),
             slots: SlotSet::default(),
-            most_slots: unserved,
-            slot_time: 0,
+            time_by_slots: BTreeMap::from([(unserved, Dur::ZERO)]),
             clients: BTreeMap::new(),
             causes: Vec::new(),
             out_of_reach: BTreeMap::new(),
         };
         OpenOutage { outage, open_causes: BTreeMap::new(), is_stall: service.is_stalled, unserved }
-    }
-
-    fn count_time(&mut self, elapsed: Dur) {
-        self.outage.slot_time += u64::from(self.unserved) * elapsed.0;
-        if elapsed >= MIN_OUTAGE {
-            self.outage.most_slots = self.outage.most_slots.max(self.unserved);
-        }
     }
 
     fn note(&mut self, now: SimTime, service: &Service) {
@@ -211,8 +203,9 @@ impl Outage {
     fn append(&mut self, next: Outage) {
         self.span = Span { from: self.span.from, ..next.span };
         self.slots.insert_all(&next.slots);
-        self.most_slots = self.most_slots.max(next.most_slots);
-        self.slot_time += next.slot_time;
+        for (slots, time) in next.time_by_slots {
+            *self.time_by_slots.entry(slots).or_default() += time;
+        }
         for (client, span) in next.clients {
             let from = self.clients.get(&client).map_or(span.from, |known| known.from);
             self.clients.insert(client, Span { from, ..span });

@@ -67,10 +67,10 @@ impl fmt::Display for InvariantResult {
         let name = self.invariant.name;
         f.write_str(&match &self.status {
             InvariantStatus::Passed if self.is_rare_event() => {
-                tr!("{name} occurred", "出现了 {name}")
+                tr!("{name} happened", "出现了 {name}")
             }
             InvariantStatus::Violated(..) if self.is_rare_event() => {
-                tr!("{name} did not occur", "没有出现 {name}")
+                tr!("{name} did not happen", "没有出现 {name}")
             }
             InvariantStatus::Passed if self.is_expected => tr!(
                 "{name} held, but the scenario expects a violation",

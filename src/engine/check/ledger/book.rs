@@ -216,7 +216,6 @@ impl Book {
                     to: moved.to,
                     slots: moved.slots.clone().collect(),
                     cause: self.takeovers.cause(w, moved.from, moved.to.host),
-                    was_restarted: self.takeovers.is_unsynced_since_restart(moved.to.host),
                 }),
             }
         }

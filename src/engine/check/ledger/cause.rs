@@ -31,12 +31,15 @@ pub enum Cause {
     /// An older write to the same key overwrote this one: the client had given up on the older
     /// write, but the kernel retransmitted it.
     Overtaken,
+    /// A replica took over before its first synchronisation with the shard, or after it had
+    /// restarted without data.
+    PromotedWithoutData,
     /// The loss matches none of the known causes.
     Unexplained,
 }
 
 impl Cause {
-    pub const ALL: [Cause; 12] = [
+    pub const ALL: [Cause; 13] = [
         Cause::DiedFirst,
         Cause::Forced,
         Cause::Frozen,
@@ -48,6 +51,7 @@ impl Cause {
         Cause::OldFile,
         Cause::Deleted,
         Cause::Overtaken,
+        Cause::PromotedWithoutData,
         Cause::Unexplained,
     ];
 
@@ -65,6 +69,7 @@ impl Cause {
             Cause::OldFile => "restart from an old file",
             Cause::Deleted => "deleted by a command",
             Cause::Overtaken => "older write arrived late",
+            Cause::PromotedWithoutData => "promoted without data",
             Cause::Unexplained => "unexplained",
         }
     }
@@ -90,6 +95,7 @@ impl Cause {
             Cause::OldFile => localized("restart from an old file", "用旧文件重启"),
             Cause::Deleted => localized("deleted by a command", "被命令删除"),
             Cause::Overtaken => localized("older write arrived late", "更早的写入迟到"),
+            Cause::PromotedWithoutData => localized("promoted without data", "没有数据就接替了"),
             Cause::Unexplained => localized("unexplained", "原因不明"),
         }
     }
@@ -133,6 +139,10 @@ impl Cause {
             Cause::Overtaken => localized(
                 "an older write to the same key arrived late",
                 "同一个键上更早的写入迟到了",
+            ),
+            Cause::PromotedWithoutData => localized(
+                "a replica took over before it had copied the data",
+                "从节点还没有同步到数据就接替了主节点",
             ),
             Cause::Unexplained => localized("unknown", "不明"),
         }
@@ -198,6 +208,11 @@ impl Cause {
                 "store a version in the value and keep the larger one with a script, because a \
                  write may arrive after its client gave up",
                 "在值里带上版本号，用脚本只保留较大的：客户端放弃的写入仍可能到达",
+            ),
+            Cause::PromotedWithoutData => localized(
+                "set appendonly yes on replicas, and in a cluster \
+                 cluster-allow-replica-migration no",
+                "在从节点上设置 `appendonly yes`；集群还要设置 `cluster-allow-replica-migration no`",
             ),
             Cause::Unexplained => localized("", ""),
         }

@@ -84,24 +84,27 @@ impl Book {
         }
     }
 
-    /// Visits the lost writes of the clients that list each write, with the client and the index.
+    /// Visits the lost writes of the clients that list each write, with the client, the index and
+    /// the time of the acknowledgement.
     pub(super) fn visit_single_losses(
         &self,
         w: &World,
-        mut visit: impl FnMut(HostId, usize, Loss),
+        mut visit: impl FnMut(HostId, usize, NodeTime, Loss),
     ) {
         for (host, client) in clients(w) {
             for index in client.acked() {
-                if let WriteFate::Lost(loss) = self.fate(w, host, client, index) {
-                    visit(host, index, loss);
+                if let WriteFate::Lost(loss) = self.fate(w, host, client, index)
+                    && let Some((at, _)) = client.writes[index].done
+                {
+                    visit(host, index, at, loss);
                 }
             }
         }
         for host in w.hosts.ids() {
             let Some(client) = w.sentinel_client(host) else { continue };
-            for index in 0..client.acks.len() {
+            for (index, &(_, at, _)) in client.acks.iter().enumerate() {
                 if let WriteFate::Lost(loss) = self.fate_with_sentinels(w, host, client, index) {
-                    visit(host, index, loss);
+                    visit(host, index, at, loss);
                 }
             }
         }

@@ -26,7 +26,7 @@ pub struct Loss {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LossCourse {
     /// A master was replaced by a node that lacked the writes.
-    Unreplicated { master: HostId, successor: HostId, had_restarted: bool },
+    Unreplicated { master: HostId, successor: HostId },
     /// A node acknowledged the writes while another one owned their slot.
     Stray { master: HostId, owner: Option<HostId>, was_replaced: bool },
     /// A master restarted without the writes.
@@ -44,8 +44,6 @@ pub(super) struct OwnerChange {
     /// In ascending order.
     pub slots: Vec<u16>,
     pub cause: Cause,
-    /// Whether the new owner had restarted, and not synchronised with a master since.
-    pub was_restarted: bool,
 }
 
 impl OwnerChange {
@@ -82,8 +80,7 @@ impl Loss {
         let course = match change.from.map(|from| from.host) {
             Some(master) if master == change.to.host => LossCourse::Restart { master },
             Some(master) if !matches!(change.cause, Cause::LeftBehind | Cause::Unexplained) => {
-                let had_restarted = change.was_restarted;
-                LossCourse::Unreplicated { master, successor: change.to.host, had_restarted }
+                LossCourse::Unreplicated { master, successor: change.to.host }
             }
             _ => LossCourse::Other,
         };

@@ -39,7 +39,7 @@ pub use cause::Cause;
 pub use data::{LostData, watches_data};
 pub use loss::{Loss, LossCourse};
 pub use requests::{ClientSample, ClientState, RequestCounts, RequestHistory, SUCCESS_PERIOD};
-pub use tally::WriterLoss;
+pub use tally::{LossGroup, WriterLoss};
 pub use write_set::{WriteSet, unreplicated};
 
 /// Counts of writes. `sent` is the sum of `acked`, `refused`, `unknown` and the writes in flight.

@@ -51,19 +51,22 @@ impl Takeovers {
         self.forced.retain(|&host| moves.iter().all(|moved| moved.to.host != host));
     }
 
-    pub fn is_unsynced_since_restart(&self, host: HostId) -> bool {
-        self.restarted.contains(&host)
-    }
-
     /// Returns why writes are lost when `to` replaces `from` as the owner.
     pub fn cause(&self, w: &World, from: Option<Process>, to: HostId) -> Cause {
+        let is_empty = || w.db(to).is_none_or(|db| db.total_keys() == 0);
         match from {
             Some(from) if from.host == to => {
-                let is_empty = w.db(to).is_none_or(|db| db.total_keys() == 0);
-                if is_empty { Cause::EmptyRestart } else { Cause::OldFile }
+                if is_empty() {
+                    Cause::EmptyRestart
+                } else {
+                    Cause::OldFile
+                }
             }
             _ if self.forced.contains(&to) => Cause::Forced,
-            _ if self.promoted_without_data.contains(&to) => Cause::Unexplained,
+            _ if self.promoted_without_data.contains(&to) => Cause::PromotedWithoutData,
+            Some(_) if !w.is_cluster() && self.restarted.contains(&to) && is_empty() => {
+                Cause::PromotedWithoutData
+            }
             Some(from) if !from.is_running(w) => Cause::DiedFirst,
             Some(from) if self.promoted.contains(&to) => situation_now(w, from.host, to),
             Some(from) => cause_without_election(w, from.host, to),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Book, Cause, Ledger, Loss, LossCourse, RequestCounts, WriteSet, clients};
-use crate::base::SimTime;
+use crate::base::{NodeTime, SimTime};
 use crate::redis::tools::clients::{Client, sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
@@ -25,11 +25,50 @@ impl LossIdentity {
     }
 }
 
-/// The lost writes with one [`LossIdentity`].
-struct MergedLoss {
+/// Writes that one node acknowledged, and that were lost together.
+#[derive(Clone, Copy, Debug)]
+pub struct LossGroup {
     /// The loss of the write that was acknowledged last.
-    latest: Loss,
-    writes: u64,
+    pub loss: Loss,
+    pub count: u64,
+    /// Whether the commands of the scenario or the user made them, and not clients.
+    pub is_of_commands: bool,
+    first_ack: SimTime,
+    last_ack: SimTime,
+    /// The number of writes whose time is known.
+    timed: u64,
+}
+
+impl LossGroup {
+    /// Returns when the first and the last of them were acknowledged. `None` if their client has
+    /// made so many writes since that it no longer knows.
+    pub fn ack_times(&self) -> Option<(SimTime, SimTime)> {
+        (self.timed == self.count).then_some((self.first_ack, self.last_ack))
+    }
+
+    fn note_ack(&mut self, at: SimTime) {
+        self.first_ack = self.first_ack.min(at);
+        self.last_ack = self.last_ack.max(at);
+        self.timed += 1;
+    }
+}
+
+#[derive(Default)]
+struct LossGroups(BTreeMap<(LossIdentity, bool), LossGroup>);
+
+impl LossGroups {
+    fn group_of(&mut self, loss: Loss, is_of_commands: bool) -> &mut LossGroup {
+        let group = self.0.entry((LossIdentity::of(loss), is_of_commands)).or_insert(LossGroup {
+            loss,
+            count: 0,
+            is_of_commands,
+            first_ack: SimTime(u64::MAX),
+            last_ack: SimTime::ZERO,
+            timed: 0,
+        });
+        group.loss.last_ack = group.loss.last_ack.max(loss.last_ack);
+        group
+    }
 }
 
 /// The writes that one writer has lost in one way.
@@ -111,7 +150,7 @@ impl Book {
                 }
             }
         }
-        self.visit_single_losses(w, |host, index, loss| {
+        self.visit_single_losses(w, |host, index, _, loss| {
             all.writes_of(Some(host), loss).add_one(host, index);
         });
         for (index, loss) in self.lost_commands(w) {
@@ -121,26 +160,32 @@ impl Book {
         losses.map(|lost| WriterLoss { loss: lost.loss.as_of_now(w), ..lost }).collect()
     }
 
-    /// Returns how writes were lost, with their numbers. The book must be closed.
-    pub fn losses(&self, w: &World) -> BTreeMap<Loss, u64> {
-        let mut losses = BTreeMap::new();
-        for (loss, count) in self.records.values().flat_map(|record| &record.losses) {
-            *losses.entry(loss.as_of_now(w)).or_default() += count;
-        }
-        // Like those of an application, the writes of one loss share the time of the last one.
-        let mut by_identity = BTreeMap::new();
-        self.visit_single_losses(w, |_, _, loss| {
-            let identity = LossIdentity::of(loss);
-            let merged =
-                by_identity.entry(identity).or_insert(MergedLoss { latest: loss, writes: 0 });
-            if loss.last_ack > merged.latest.last_ack {
-                merged.latest = loss;
+    /// Returns how writes were lost, those of commands included. The book must be closed.
+    pub fn losses(&self, w: &World) -> Vec<LossGroup> {
+        let true_time = |at: NodeTime| SimTime(at.0.saturating_sub(w.plan.epoch_us));
+        let mut all = LossGroups::default();
+        for (&host, record) in self.records.iter().filter(|(_, it)| !it.losses.is_empty()) {
+            for (loss, count) in &record.losses {
+                all.group_of(loss.as_of_now(w), false).count += count;
             }
-            merged.writes += 1;
-        });
-        for MergedLoss { latest, writes } in by_identity.into_values() {
-            *losses.entry(latest).or_default() += writes;
+            let Some(app) = w.client(host).and_then(Client::app) else { continue };
+            for (key, number, at) in app.history.acks() {
+                let mut losses = record.lost.get(&key).into_iter().flatten();
+                if let Some(lost) = losses.find(|lost| lost.writes.contains(number)) {
+                    all.group_of(lost.loss.as_of_now(w), false).note_ack(true_time(at));
+                }
+            }
         }
-        losses
+        self.visit_single_losses(w, |_, _, at, loss| {
+            let group = all.group_of(loss, false);
+            group.count += 1;
+            group.note_ack(true_time(at));
+        });
+        for (index, loss) in self.lost_commands(w) {
+            let group = all.group_of(loss, true);
+            group.count += 1;
+            group.note_ack(w.command_writes()[index].acked_at.unwrap_or(loss.last_ack));
+        }
+        all.0.into_values().collect()
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{are_connected, sentinels::live_sentinels};
 use crate::check::ledger::clients;
 use crate::redis::ClusterShape as _;
-use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
+use crate::redis::tools::clients::{ClientSpec, Discovery, history::Setback, sentinel::Preset};
 use crate::service::Service;
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
@@ -20,8 +20,22 @@ const ONLY_READS: u32 = 1000;
 pub fn is_client_struggling(w: &World) -> bool {
     clients(w).any(|(host, client)| {
         let now = w.hosts[host].clock.read(w.now());
-        w.hosts[host].is_active() && client.app().is_some_and(|app| app.is_struggling(now))
+        w.hosts[host].is_active() && client.app().and_then(|app| app.current_setback(now)).is_some()
     })
+}
+
+/// Returns the clients whose latest write has failed or is overdue.
+pub fn struggling_clients(w: &World) -> Vec<(HostId, Setback)> {
+    let mut found = Vec::new();
+    for host in w.hosts.ids().filter(|&host| w.hosts[host].is_active()) {
+        let now = w.hosts[host].clock.read(w.now());
+        let setback = match w.sentinel_client(host) {
+            Some(writer) => writer.current_setback(now),
+            None => w.client(host).and_then(|client| client.app()?.current_setback(now)),
+        };
+        found.extend(setback.map(|setback| (host, setback)));
+    }
+    found
 }
 
 /// Returns whether a master has fewer replicas in sync than one of its clients asks WAIT for.

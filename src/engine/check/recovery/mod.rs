@@ -19,7 +19,9 @@ use crate::trace::HostId;
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, host::Power};
 
-pub use clients::{are_writes_unconfirmed, is_client_struggling, lacks_replicas_for_wait};
+pub use clients::{
+    are_writes_unconfirmed, is_client_struggling, lacks_replicas_for_wait, struggling_clients,
+};
 
 /// How far a deployment has recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -139,7 +139,7 @@ impl Version {
                 error!("the oldest is `{}`", "支持的最早版本是 `{}`", Version::ALL[0])
             });
         }
-        let names: Vec<String> = Version::ALL.iter().map(|v| v.name()).collect();
+        let names = Vec::from_iter(Version::latest().map(Version::name));
         Err(match nearest(&name, names.iter().map(String::as_str)) {
             Some(near) => did_you_mean(near).into(),
             None => error!(

@@ -20,12 +20,12 @@ impl SyncCause {
     pub fn clause(self) -> Localized {
         match self {
             SyncCause::NoHistory => localized(
-                "the replica had no offset to continue from",
-                "从节点没有可以接续的偏移量",
+                "the replica did not know where it had left off",
+                "从节点不知道自己上次同步到了哪里",
             ),
             SyncCause::OtherHistory => localized(
-                "the replication id and offset of the replica were not in its master's history",
-                "从节点的复制 ID 和偏移量不在主节点的复制历史里",
+                "the master could not tell what the replica was missing",
+                "主节点无法判断从节点缺了哪些数据",
             ),
             SyncCause::Backlog => localized(
                 "the replica had missed more than `repl-backlog-size` holds",
@@ -42,7 +42,10 @@ impl SyncCause {
             SyncCause::Interrupted => {
                 localized("the one before was not completed", "上一次同步没有完成")
             }
-            SyncCause::Unknown => localized("see the logs (`--log`)", "请查看日志（`--log`）"),
+            SyncCause::Unknown => localized(
+                "of something that only the logs show (`--log`)",
+                "只有日志（`--log`）里才有记录",
+            ),
         }
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::discovery::Discovery;
 use super::endpoint::Endpoint;
-use super::history::{self, History, LONG_WAIT, Outages, Struggle};
+use super::history::{self, History, LONG_WAIT, Outages, Setback, Struggle};
 use super::lanes::{Activity, Lane, LaneId, Lanes, NEVER};
 use super::library::{LibraryRules, OnFailure};
 use super::links::{Expected, LinkId, Links};
@@ -229,10 +229,13 @@ impl App {
         self.history.outages.longest_struggle(self.overdue_writes(now), now)
     }
 
-    /// Returns whether the latest write to some shard has failed, or one is overdue.
-    pub(crate) fn is_struggling(&self, now: NodeTime) -> bool {
-        let has_failed = self.history.outages.has_failing_group();
-        self.running && (has_failed || self.overdue_writes(now).next().is_some())
+    /// Returns why the latest write to some shard has failed, or that one is overdue.
+    pub(crate) fn current_setback(&self, now: NodeTime) -> Option<Setback> {
+        if !self.running {
+            return None;
+        }
+        let overdue = self.overdue_writes(now).next().map(|_| Setback::Waited);
+        self.history.outages.current_failure().or(overdue)
     }
 
     /// Returns the group and the start of each write that has been in flight for long.

@@ -338,12 +338,10 @@ impl App {
         let Lane { key, version, node, slot, began, .. } = *lane;
         let ok = outcome == Outcome::Acked;
         let setback = lane.setback(outcome, text, cx.now);
-        if ok && self.spec.reads > 0 {
-            self.history.record_ack_time(key, version, cx.now);
-        }
         match outcome {
             Outcome::Acked => {
                 self.history.record_ack(key, version, node);
+                self.history.record_ack_time(key, version, cx.now);
                 self.history.record_last_ack(node, cx.now);
             }
             Outcome::Refused => self.history.record_refusal(key, version),

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::discovery::{announced_master, usable_master};
-use super::history::{Setback, Struggle};
+use super::history::{LONG_WAIT, Setback, Struggle};
 use super::sentinel_rules::{Question, SWITCHES};
 use crate::base::{Dur, NodeTime};
 use crate::redis::pubsub::message_reply;
@@ -306,6 +306,18 @@ impl SentinelClient {
             ..gap
         });
         struggles.max_by_key(Struggle::length)
+    }
+
+    /// Returns whether the latest write has failed, or is overdue.
+    pub(crate) fn current_setback(&self, now: NodeTime) -> Option<Setback> {
+        if !self.running {
+            return None;
+        }
+        if self.last_write_ok == Some(false) {
+            return Some(Setback::Failed);
+        }
+        let (since, _) = self.oldest_request()?;
+        (now.since(since) >= LONG_WAIT).then_some(Setback::Waited)
     }
 
     /// Returns the time from each acknowledgement to the next one, or to `now`.

@@ -57,7 +57,10 @@ impl Scene<'_> {
             Cause::Forced => Some("lessons/12-manual-failover"),
             Cause::LeftBehind => Some("lessons/11-reshard"),
             Cause::EmptyRestart | Cause::OldFile | Cause::Deleted => Some("lessons/22-backup"),
-            Cause::Resynced | Cause::Overtaken | Cause::Unexplained => None,
+            Cause::Resynced
+            | Cause::Overtaken
+            | Cause::PromotedWithoutData
+            | Cause::Unexplained => None,
         }
     }
 
@@ -173,11 +176,11 @@ impl Scene<'_> {
 
     fn describe_stuck_client(&self, stuck: &StuckClient) -> String {
         if stuck.span.is_over {
-            return self.lang.scope(|| why_stuck(self.world, stuck));
+            return self.lang.scope(|| why_stuck(self.world, &[stuck.client], stuck.setback));
         }
         let client = self.name(stuck.client.index());
         let time = stuck.own_part.rounded();
-        let why = self.lang.scope(|| describe_setback(stuck));
+        let why = self.lang.scope(|| describe_setback(stuck.setback));
         tr!(
             self.lang,
             "The servers are ready, but writes of {client} have been failing for {time}: \

@@ -1,41 +1,55 @@
-//! Remembers when writes were acknowledged, to tell the age of the value in a stale read.
+//! Remembers when writes were acknowledged, to date lost writes and the value in a stale read.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use std::sync::Arc;
 
 use super::WriteId;
 use crate::base::NodeTime;
 
-/// A client remembers when this many of its writes were acknowledged. A value that is older than
-/// all of them counts as younger than it is.
-const TIMED_ACKS: usize = 50_000;
+const BLOCK_LEN: usize = 1024;
+/// Older blocks are forgotten, so a client remembers about a million writes, in 16 MiB.
+const MAX_BLOCKS: usize = 1024;
+
+type Ack = (WriteId, NodeTime);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct AckTimes {
-    times: BTreeMap<WriteId, NodeTime>,
-    /// The same writes, the oldest first.
-    order: VecDeque<WriteId>,
+    /// The oldest first, each sorted by write. Copies share them.
+    blocks: VecDeque<Arc<[Ack]>>,
+    latest: Vec<Ack>,
 }
 
 impl AckTimes {
     pub fn insert(&mut self, write: WriteId, now: NodeTime) {
-        self.times.insert(write, now);
-        self.order.push_back(write);
-        if self.order.len() > TIMED_ACKS
-            && let Some(oldest) = self.order.pop_front()
-        {
-            self.times.remove(&oldest);
+        self.latest.push((write, now));
+        if self.latest.len() == BLOCK_LEN {
+            self.latest.sort_unstable_by_key(|&(write, _)| write);
+            self.blocks.push_back(self.latest.drain(..).collect());
+            if self.blocks.len() > MAX_BLOCKS {
+                self.blocks.pop_front();
+            }
         }
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Ack> {
+        self.blocks.iter().flat_map(|block| block.iter()).chain(&self.latest)
     }
 
     /// Returns when the key's next write was acknowledged, or else the oldest known time.
     pub fn outdated_at(&self, seen: WriteId) -> Option<NodeTime> {
-        match self.times.range(WriteId::range(seen.key, seen.version + 1, u32::MAX)).next() {
-            Some((_, &at)) => Some(at),
-            None => self.times.get(self.order.front()?).copied(),
+        let is_later = |(write, _): &&Ack| write.key == seen.key && write.version > seen.version;
+        let mut next = self.latest.iter().find(is_later);
+        for block in self.blocks.iter().rev() {
+            if next.is_some_and(|(write, _)| write.version == seen.version + 1) {
+                break;
+            }
+            let index = block.partition_point(|&(write, _)| write <= seen);
+            next = block.get(index).filter(is_later).or(next);
         }
+        next.or_else(|| self.iter().next()).map(|&(_, at)| at)
     }
 
     pub fn bytes(&self) -> usize {
-        self.order.len() * 2 * size_of::<(WriteId, NodeTime)>()
+        (self.blocks.len() + self.latest.len()) * size_of::<Ack>()
     }
 }

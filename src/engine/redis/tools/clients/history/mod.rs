@@ -2,7 +2,7 @@
 //!
 //! The writes to each key are numbered 1, 2, 3 and so on, and that number is the value written, so
 //! any copy of the data shows which write it contains. Memory use grows with the number of written
-//! keys and of failures, not with the number of commands.
+//! keys and of failures, and only up to a limit with the number of commands.
 
 mod ack_times;
 mod outages;
@@ -97,7 +97,6 @@ pub struct History {
     pub latencies: Histogram,
     /// For how long the value of each stale read had been outdated.
     pub stale_ages: Histogram,
-    /// Empty unless the client also reads.
     ack_times: AckTimes,
     /// When each node last acknowledged a write.
     pub(crate) last_acks: Vec<NodeTime>,
@@ -142,6 +141,11 @@ impl History {
 
     pub(super) fn record_ack_time(&mut self, key: u32, version: u32, now: NodeTime) {
         self.ack_times.insert(WriteId { key, version }, now);
+    }
+
+    /// Returns the key, the number and the time of the last million acknowledged writes.
+    pub fn acks(&self) -> impl Iterator<Item = (u32, u32, NodeTime)> {
+        self.ack_times.iter().map(|&(write, at)| (write.key, write.version, at))
     }
 
     /// Records a read that `began` after a later write than number `seen` had been acknowledged.

@@ -6,7 +6,7 @@
 use crate::base::{Dur, NodeTime};
 
 /// What kept a client from writing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Setback {
     /// Commands got errors.
     Failed,
@@ -44,6 +44,7 @@ struct Outage {
     ok: Option<bool>,
     /// The struggle since `last_ok`.
     struggle: Option<Struggle>,
+    last_setback: Option<Setback>,
     last_setback_at: NodeTime,
     /// The part of `struggle` that each [`Setback`] has taken.
     parts: [Dur; 4],
@@ -56,6 +57,7 @@ impl Outage {
         let from = self.struggle.map_or(began, |struggle| struggle.from);
         let previous = self.last_setback_at.max(from);
         let now = now.max(previous);
+        self.last_setback = Some(setback);
         self.last_setback_at = now;
         // Any client needs one more command to find out that its map is outdated, so the idle time
         // before the last one does not count.
@@ -126,9 +128,11 @@ impl Outages {
         &mut self.groups[group]
     }
 
-    /// Returns whether the latest write to some group has failed.
-    pub fn has_failing_group(&self) -> bool {
-        self.groups.iter().any(|outage| outage.ok == Some(false))
+    /// Returns why the latest write to some group has failed, if one has.
+    pub fn current_failure(&self) -> Option<Setback> {
+        let failing = self.groups.iter().filter(|outage| outage.ok == Some(false));
+        let latest = failing.max_by_key(|outage| outage.last_setback_at)?;
+        Some(latest.last_setback.unwrap_or(Setback::Failed))
     }
 
     /// Returns the longest struggle of any group. `waiting` has the group and the start of each

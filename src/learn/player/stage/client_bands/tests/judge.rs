@@ -6,7 +6,7 @@ use super::{Player, sum_before};
 use crate::analysis::explain::summary::Summary;
 use crate::learn::player::stage::{Cue, Scene};
 use engine::base::Id;
-use engine::check::ledger::{LossCourse, ledger_of_client};
+use engine::check::ledger::{LossCourse, LossGroup, ledger_of_client};
 use engine::check::{self, Outcome, Script, ledger};
 use engine::trace::{HostId, Level};
 
@@ -45,7 +45,7 @@ pub(super) fn judge(player: &Player, coverage: &mut Coverage) {
     judge_risk(player, coverage);
     coverage.moments += 1;
     coverage.failed += usize::from(scene.totals.failed() > 0);
-    coverage.lost_commands += usize::from(summary.lost_commands > 0);
+    coverage.lost_commands += usize::from(!run.book.lost_commands(&run.world).is_empty());
     coverage.stale += usize::from(scene.totals.requests.stale_reads > 0);
     coverage.all_clear += usize::from(player.caption().contains("No acknowledged write"));
 }
@@ -72,10 +72,9 @@ fn judge_totals(scene: &Scene<'_>, run: &Outcome, summary: &Summary) {
 
 /// The failovers from one master to another must have lost what `run` blames on that change.
 fn judge_failovers(scene: &Scene<'_>, run: &Outcome, coverage: &mut Coverage) {
-    let mut losses = Vec::from_iter(run.book.losses(&run.world));
-    losses.extend(run.book.lost_commands(&run.world).into_values().map(|loss| (loss, 1)));
+    let losses = run.book.losses(&run.world);
     let mut blamed: BTreeMap<(HostId, HostId), u64> = BTreeMap::new();
-    for (loss, count) in &losses {
+    for LossGroup { loss, count, .. } in &losses {
         if let LossCourse::Unreplicated { master, successor, .. }
         | LossCourse::Stray { master, owner: Some(successor), was_replaced: true } = loss.course
         {
