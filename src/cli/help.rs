@@ -7,9 +7,39 @@ use clap::{Arg, ArgAction, Command};
 use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::tr;
 
+/// Hides an option from `-h`, unless it is one of the command's most common ones.
+pub(super) fn hide_if_rare(command: &str, arg: Arg) -> Arg {
+    let common = match command {
+        "slotscope" => "lang verbose",
+        "learn" => "browser",
+        "play" => "browser seed set version sweep",
+        "lessons" => "svg",
+        "run" => "seed set version svg",
+        "explain" => "seed set version save budget",
+        "export" => "html svg deploy at seed set lang",
+        "lab" => "trials sweep set metric svg html",
+        "budget" => "max-outage timeouts pauses trials",
+        "versions" => "versions trials set svg",
+        "no-return" => "seed set svg",
+        "merge" => "metric svg html format",
+        "new" => "from masters replicas sentinel zones timeout",
+        "scenarios" => "save",
+        "bench" => "masters svg",
+        "slot" => "keys masters svg",
+        "what-if" => "hosts single gate",
+        "ingest" => "from to node-timeout",
+        "serve" => "masters replicas sentinels port",
+        "hunt" => "seeds for faults save checks",
+        "verify" => "trials server virtual all",
+        _ => "",
+    };
+    let is_rare = arg.get_long().is_some_and(|long| !common.split(' ').any(|name| name == long));
+    arg.hide_short_help(is_rare)
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HelpLength {
-    /// `-h`, which leaves out the long descriptions.
+    /// `-h`, which fits one screen.
     Short,
     Long,
 }
@@ -41,7 +71,8 @@ pub(super) fn help(command: &Command, groups: &[CommandGroup<'_>], length: HelpL
     }
     report.blank();
     report.text(tr!("Usage: {}", "用法：{}", usage(command)));
-    if let Some(examples) = command.get_before_help() {
+    let has_room = length == HelpLength::Long || !command.has_subcommands();
+    if has_room && let Some(examples) = command.get_before_help() {
         let examples = examples.to_string();
         let (title, lines) = examples.split_once('\n').unwrap_or_default();
         add_examples(&mut report, title, lines);
@@ -56,9 +87,12 @@ pub(super) fn help(command: &Command, groups: &[CommandGroup<'_>], length: HelpL
         add_section(&mut report, title, rows.collect());
     }
     add_arguments(&mut report, command, length);
+    report.blank();
     if let Some(after) = command.get_after_help() {
-        report.blank();
         report.text(after.to_string());
+    }
+    if length == HelpLength::Short {
+        report.text(tr!("All options: {} --help", "全部选项：{} --help", full_name(command)));
     }
     report
 }
@@ -82,6 +116,9 @@ fn add_arguments(report: &mut Report, command: &Command, length: HelpLength) {
     let mut options = Vec::new();
     let mut general = Vec::new();
     for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        if length == HelpLength::Short && arg.is_hide_short_help_set() {
+            continue;
+        }
         let row = (option_label(arg), description(arg, length));
         if arg.is_positional() {
             arguments.push(row);

@@ -217,10 +217,14 @@ pub fn command() -> clap::Command {
     with_conventions(program)
 }
 
-/// Gives a command and its subcommands their examples, and `--json` if they have a `--format`.
+/// Gives a command and its subcommands their examples, their short help, and `--json` if they have
+/// a `--format`.
 fn with_conventions(command: clap::Command) -> clap::Command {
-    let examples = examples::section(command.get_name());
-    let command = command.mut_subcommands(with_conventions).before_help(examples);
+    let name = command.get_name().to_string();
+    let command = command
+        .mut_subcommands(with_conventions)
+        .before_help(examples::section(&name))
+        .mut_args(|arg| help::hide_if_rare(&name, arg));
     if !command.get_arguments().any(|arg| arg.get_id() == "format") {
         return command;
     }
@@ -230,7 +234,7 @@ fn with_conventions(command: clap::Command) -> clap::Command {
             "format" => arg.default_value_if("json", "true", "json"),
             _ => arg,
         })
-        .arg(json.help(tr!("Same as --format json", "等同于 --format json")))
+        .arg(json.help(tr!("Print JSON, like --format json", "输出 JSON，同 --format json")))
 }
 
 fn parse_arguments() -> ArgMatches {
@@ -259,9 +263,9 @@ fn exit_for_clap(message: &clap::Error, words: &[OsString]) -> ! {
     let printed = match message.kind() {
         ErrorKind::DisplayVersion => output::print(|out| write!(out, "{}", message.render())),
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let is_program = named.get_name() == program.get_name();
-            let groups = if is_program { help_groups() } else { vec![CommandGroup::all(named)] };
             let is_short = words.iter().any(|word| word == "-h");
+            let has_groups = !is_short && named.get_name() == program.get_name();
+            let groups = if has_groups { help_groups() } else { vec![CommandGroup::all(named)] };
             let length = if is_short { HelpLength::Short } else { HelpLength::Long };
             output::show(&help::help(named, &groups, length))
         }

@@ -43,8 +43,8 @@ pub struct LabArgs {
     #[command(subcommand)]
     command: Option<LabCommand>,
     #[arg(value_name = "FILE", required = true, help = tr!(
-        "Scenario file, or name of a built-in scenario. Several are compared, under standard faults if they have no steps. A folder of --out is run again",
-        "场景文件或内置场景的名称。给出多个时，比较它们；如果都没有步骤，则使用标准故障。给出 --out 的目录时，重做其中的实验"
+        "Scenario file, or name of a built-in scenario. Give several to compare them, or a folder saved with --out to repeat its experiment",
+        "场景文件或内置场景的名称。给出多个可以比较它们；给出 --out 保存的目录可以重做其中的实验"
     ))]
     files: Vec<PathBuf>,
     #[arg(long, value_name = "N", default_value_t = DEFAULT_TRIALS, help = tr!(
@@ -62,12 +62,12 @@ pub struct LabArgs {
     experiment: experiment::ExperimentArgs,
     #[command(flatten)]
     threads: Threads,
-    #[arg(long, value_name = "RECORDING", hide_short_help = true, help = tr!(
+    #[arg(long, value_name = "RECORDING", help = tr!(
         "Same as `slotscope verify --compare`",
         "同 `slotscope verify --compare`"
     ))]
     compare: Option<PathBuf>,
-    #[arg(long, value_name = "FILE", requires = "compare", hide_short_help = true, help = tr!(
+    #[arg(long, value_name = "FILE", requires = "compare", help = tr!(
         "Same as `slotscope verify --report`",
         "同 `slotscope verify --report`"
     ))]

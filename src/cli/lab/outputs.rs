@@ -56,8 +56,8 @@ pub(super) struct Outputs {
     #[arg(help = tr!("Output format", "输出格式"))]
     pub format: LabFormat,
     #[arg(long, help = tr!(
-        "Exit with 1 if a variant is worse than the first one, or if a harm was not measured",
-        "如果某种取值比第一种更差，或有损失没有测量，则以 1 退出"
+        "Exit with 1 if a variant is worse than the first one, or if something could not be measured",
+        "如果某种取值比第一种更差，或有项目未能测量，则以 1 退出"
     ))]
     pub fail_if_worse: bool,
     #[arg(long, value_name = "CONDITION", help = tr!(

@@ -69,7 +69,7 @@ pub struct LessonsArgs {
         "--screens 和 --svg 使用的终端大小"
     ))]
     size: String,
-    #[arg(long, group = "mode", hide_short_help = true, help = tr!(
+    #[arg(long, group = "mode", help = tr!(
         "Print each version of the lessons' scripts as JSON, with the replies that it gets",
         "以 JSON 输出课程脚本的每个版本及其收到的回复"
     ))]

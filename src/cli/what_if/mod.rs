@@ -63,8 +63,13 @@ const NODE_TIMEOUT_MS: u64 = 15_000;
 )]
 pub struct WhatIfArgs {
     #[arg(value_name = "NODES", required_unless_present = "collect", help = tr!(
+        "A file with the output of CLUSTER NODES, the address of a node or a sentinel \
+         (`redis://HOST:PORT`), or a scenario",
+        "存有 CLUSTER NODES 输出的文件、节点或哨兵的地址（`redis://HOST:PORT`），或场景"
+    ))]
+    #[arg(long_help = tr!(
         "The address of a node or a sentinel, as `redis://HOST:PORT`, to ask all processes with \
-         read-only commands. Further addresses add processes that nobody lists. The password is \
+         read-only commands. Give more addresses for processes that the others do not know. The password is \
          read from REDISCLI_AUTH. Or a file with the output of \
          CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the replies to SENTINEL \
          MASTERS, REPLICAS and SENTINELS for one master; `-` reads standard input. Or a \

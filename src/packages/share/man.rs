@@ -31,7 +31,8 @@ fn add(
         .clone()
         .override_usage(usage.join("\n"))
         .subcommand_help_heading("COMMANDS")
-        .mut_args(inline_possible_values);
+        // clap_mangen prints no description for an option that `-h` hides.
+        .mut_args(|arg| inline_possible_values(arg.hide_short_help(false)));
     let version = format!(
         "slotscope {}",
         slotscope::internal::cli::command().get_version().unwrap_or_default()

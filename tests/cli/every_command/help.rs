@@ -37,6 +37,35 @@ fn a_help_has_no_empty_default_and_compares_servers_only_where_it_can() {
     }
 }
 
+/// Checks both helps of a command, and those of its subcommands.
+fn check_helps(command: &clap::Command, words: &[&str], lang: &str) {
+    let [short, long] = ["-h", "--help"]
+        .map(|help| output(program(words).args([help, "--lang", lang]).env("COLUMNS", "80")).out);
+    assert!(short.lines().count() <= 30, "{short}");
+    let pointer = [&["slotscope"], words, &["--help"]].concat().join(" ");
+    assert!(short.trim_end().ends_with(&pointer), "{short}");
+    for option in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+        let Some(name) = option.get_long() else { continue };
+        let label = format!("--{name}");
+        let is_listed = |help: &str| {
+            let mut rows = help.lines().filter(|line| line.starts_with("  -"));
+            rows.any(|row| row.split_whitespace().take(2).any(|word| word == label))
+        };
+        assert!(is_listed(&long), "{label} is missing:\n{long}");
+        assert_eq!(is_listed(&short), !option.is_hide_short_help_set(), "{label}:\n{short}");
+    }
+    for inner in command.get_subcommands() {
+        check_helps(inner, &[words, &[inner.get_name()]].concat(), lang);
+    }
+}
+
+#[test]
+fn the_short_help_fits_one_screen_and_the_long_one_has_every_option() {
+    for lang in ["en", "zh"] {
+        check_helps(&slotscope::internal::cli::command(), &[], lang);
+    }
+}
+
 /// Returns the examples on the help page of a command, and on those of its subcommands.
 fn examples(command: &clap::Command, words: &[&str]) -> Vec<Vec<String>> {
     let help = output(program(words).arg("--help")).out;

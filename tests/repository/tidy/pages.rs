@@ -51,8 +51,8 @@ fn the_page_of_faults_and_checks_is_up_to_date() {
 
 #[test]
 fn the_page_of_commands_is_up_to_date() {
-    let mut text =
-        generated_header("src/cli/") + "# Commands\n\nThe output of `--help` for each command.\n";
+    let mut text = generated_header("src/cli/")
+        + "# Commands\n\nThe output of `--help` for each command. `-h` shows only the common options.\n";
     manual(&mut text, &slotscope::internal::cli::command(), &[]);
     page("book/src/reference/commands.md", &text);
 }
