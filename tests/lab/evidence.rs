@@ -19,7 +19,7 @@ const REMOVALS: [(&str, &str, &str); 6] = [
     ("the client", "no_writer", "Not measured"),
     ("the end", "ended_early", "Not measured"),
     ("the fault", "no_fault", "No fault"),
-    ("planned trials", "few_trials", "fewer than 6 trials"),
+    ("planned trials", "few_trials", "rare failures may not show"),
     ("finished trials", "not_run", "of 16 trials"),
     ("a shard", "not_run", "of 16 trials"),
 ];

@@ -757,7 +757,7 @@ pub(super) const METRICS: &[Definition] = &[
         new: |_| Metric::Unprotected,
         dependence: EndDependence::Count,
         needs: Needs::Nothing,
-        label: |_| tr!("unprotected masters", "失去保护的主节点"),
+        label: |_| tr!("masters that cannot fail over", "无法故障转移的主节点"),
         meaning: localized(
             "The masters whose death would be fatal after a standard fault. The first 20 trials try \
              each master, unless writes are down.",
@@ -769,10 +769,10 @@ pub(super) const METRICS: &[Definition] = &[
         new: |_| Metric::AnyUnprotected,
         dependence: EndDependence::Flag,
         needs: Needs::Nothing,
-        label: |_| tr!("trials with an unprotected master", "有主节点失去保护的试验"),
+        label: |_| tr!("trials in which a master cannot fail over", "有主节点无法故障转移的试验"),
         meaning: localized(
-            "Instead of `n_unprotected` with more than 12 masters: 1 if any of 12 is unprotected.",
-            "主节点超过 12 个时代替 `n_unprotected`：抽查的 12 个中有失去保护的则为 1。",
+            "Instead of `n_unprotected` with more than 12 masters: 1 if any of 12 cannot fail over.",
+            "主节点超过 12 个时代替 `n_unprotected`：抽查的 12 个中有无法故障转移的则为 1。",
         ),
     },
     Definition {

@@ -75,7 +75,9 @@ pub(super) fn scope(study: &Study<'_>) -> Option<String> {
                 "No fault was injected: try `--set fault=kill`.",
                 "没有注入故障，可以试试 `--set fault=kill`。"
             )),
-            BlindSpot::EndedEarly => harms.push(tr!("harm after `end`", "`end` 之后的损失")),
+            BlindSpot::EndedEarly => {
+                harms.push(tr!("what happens after `end`", "`end` 之后的情况"))
+            }
             BlindSpot::NoWriter => {
                 harms.push(tr!("lost writes (no client writes)", "丢失的写入（没有客户端在写）"))
             }
@@ -86,9 +88,10 @@ pub(super) fn scope(study: &Study<'_>) -> Option<String> {
                     "{names} 的影响（没有模拟）"
                 ));
             }
-            BlindSpot::FewTrials => harms.push(tr!(
-                "rare harms (fewer than {MIN_PAIRS} trials)",
-                "少见的损失（试验少于 {MIN_PAIRS} 次）"
+            BlindSpot::FewTrials => sentences.push(tr!(
+                "With only {}, rare failures may not show.",
+                "只有 {}，少见的问题可能不会出现。",
+                trials(study.results.grid.identity.trials as usize)
             )),
         }
     }

@@ -39,7 +39,7 @@ pub(crate) fn changed_figures(
         }
     }
     if lines.is_empty() {
-        lines.push(tr!("the typical figure of each harm is the same", "各项损失的典型值都没有变"));
+        lines.push(tr!("all medians are the same", "各项的中位数都没有变"));
     }
     lines.truncate(MAX_LINES);
     lines

@@ -7,7 +7,7 @@
 use super::availability::IncidentAllowance;
 use super::phrases::{contrast, harms_of, overload, summary, unreadable_dump};
 use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
-use super::{blind_spots, study::Study, verdict::trials};
+use super::{blind_spots, study::Study};
 use crate::lab::metric::Metric;
 use crate::scenario::{faults::FAULT, vary::Setting};
 use crate::support::report::counted;
@@ -40,10 +40,10 @@ impl<'a> Sentence<'a> {
     fn of_findings(study: &Study<'_>, findings: &[Finding<'a>]) -> Sentence<'a> {
         let mut texts = Vec::from_iter(findings.iter().map(|finding| contrast(study, finding)));
         let doubtful = findings.iter().filter(|finding| finding.strength < Strength::Shown);
-        if let Some(needed) = doubtful.map(Finding::trials_to_tell).max().map(trials)
+        if let Some(needed) = doubtful.map(Finding::trials_to_tell).max()
             && study.unknown_rules.is_none()
         {
-            texts.push(tr!("{needed} would rule out chance.", "要排除偶然，需要 {needed}。"));
+            texts.push(tr!("To be sure, use --trials {needed}.", "请用 --trials {needed} 确认。"));
         }
         let exhibits = findings.iter().map(|&it| Exhibit { row: it.row, finding: Some(it) });
         Sentence { text: texts.join(&tr!(" ", "")), exhibits: exhibits.collect() }

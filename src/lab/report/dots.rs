@@ -21,8 +21,8 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let strips = || panels.iter().flat_map(|panel| &panel.strips);
     if strips().any(|strip| strip.interval.is_some()) {
         caption = tr!(
-            "{caption} Grey: 95% interval of the typical one.",
-            "{caption}灰色：典型值的 95% 置信区间。"
+            "{caption} Grey: 95% interval of the median.",
+            "{caption}灰色：中位数的 95% 置信区间。"
         );
     }
     if strips().any(|strip| strip.is_worse) {
@@ -174,11 +174,11 @@ fn typical_note(typical: Value, harmed: usize, side: &Side, scale: Scale) -> Str
     let some = grouped(harmed);
     let all = grouped(side.trials.len());
     let text = if harmed == side.trials.len() {
-        tr!("typical {value}", "典型 {value}")
+        tr!("median {value}", "中位数 {value}")
     } else if harmed == 1 {
         tr!("1 of {all}: {value}", "1 / {all}：{value}")
     } else {
-        tr!("{some} of {all}: typical {value}", "{some} / {all}：典型 {value}")
+        tr!("{some} of {all}: median {value}", "{some} / {all}：中位数 {value}")
     };
     StripNote { value: typical.low(), text }
 }

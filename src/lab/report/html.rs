@@ -71,9 +71,6 @@ fn add_evidence(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusio
     for sheet in availability::sheets(study) {
         page.sheet(&sheet);
     }
-    if let Some(remark) = verdict::client_remark(study) {
-        page.paragraph("aside", &remark);
-    }
     if let Some(ReplayHint { intro, command }) = worst_trial(study, conclusion) {
         page.element("p", &intro);
         page.preformatted(&command);

@@ -31,7 +31,7 @@ struct Statistics<'a> {
 /// One row of the scorecard at one point.
 #[derive(Serialize)]
 struct Score<'a> {
-    /// The metric that measures the harm. `time_to_sync` only counts in trials with a full
+    /// The metric of the row. `time_to_sync` only counts in trials with a full
     /// synchronisation, and `share_failed` includes writes that hang or are lost, unless
     /// `--metric` names it.
     metric: String,
@@ -51,8 +51,8 @@ struct Score<'a> {
     worst: Option<f64>,
     /// Whether some of them only have a lower bound, which `typical` and `worst` then use.
     has_lower_bounds: bool,
-    /// Against the first variant: `better`, `worse`, `same` or `cannot_tell`. For a metric that is
-    /// no harm, `lower` and `higher` replace the first two.
+    /// Against the first variant: `better`, `worse`, `same` or `cannot_tell`. For a metric that does
+    /// not rank the variants, `lower` and `higher` replace the first two.
     verdict: Option<&'static str>,
     /// With `cannot_tell`, the number of trials that would tell, unless only longer ones would.
     trials_to_tell: Option<usize>,

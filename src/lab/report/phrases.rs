@@ -32,7 +32,7 @@ pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
         && low.is_mostly_harmed()
         && high.is_mostly_harmed()
     {
-        return side_by_side(study, finding);
+        return side_by_side(study, row, [low, high]);
     }
     let often = frequency(measure.count(row, high), high);
     let (amount, mut basis) = match measure {
@@ -62,12 +62,11 @@ pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
 }
 
 /// Gives the typical figure of both sides, in the order of the variants.
-fn side_by_side(study: &Study<'_>, finding: &Finding<'_>) -> String {
-    let mut sides = [finding.low, finding.high];
+fn side_by_side(study: &Study<'_>, row: &Row, mut sides: [&Side; 2]) -> String {
     sides.sort_by_key(|side| side.variant);
     let [first, second] = sides;
-    let [amount, other] = sides.map(|side| finding.row.metric.scale().cell(side.typical()));
-    let harm = capitalised(&clause(study, finding.row, first, &amount));
+    let [amount, other] = sides.map(|side| row.metric.scale().cell(side.typical()));
+    let harm = capitalised(&clause(study, row, first, &amount));
     let name = study.name_in_sentence(first.point);
     let other_name = short_name(study, second.point);
     tr!(
@@ -106,46 +105,48 @@ pub(super) fn harms_of(study: &Study<'_>, fault: &StandardFault, variant: usize)
     }
     clauses.truncate(MAX_HARMS);
     if clauses.is_empty() {
-        clauses.push(tr!("no trial shows any harm", "各次试验都没有损失"));
+        clauses.push(tr!("nothing goes wrong in any trial", "各次试验都没有出现问题"));
     }
     tr!("If {}, {}.", "{}时，{}。", fault.text, clauses.join(&tr!(", and ", "，")))
 }
 
 /// Says what the trials of a side have met. In a comparison, no other side is known to differ.
 pub(super) fn summary(study: &Study<'_>, row: &Row, side: &Side) -> String {
-    let scale = row.metric.scale();
     let label = scorecard::label(study, row);
-    let harm = |amount: &str| under_fault(row, clause(study, row, side, amount));
-    let text = match side.evidence() {
+    match side.evidence() {
         Evidence::NotMeasured(BlindSpot::EndedEarly) if row.metric == Metric::Lost => {
-            return tr!(
-                "No write was lost before the trials ended.",
-                "到试验结束时还没有写入丢失。"
-            );
+            tr!("No write was lost before the trials ended.", "到试验结束时还没有写入丢失。")
         }
         Evidence::NotMeasured(spot) => {
-            return tr!("{}: {}.", "{}：{}。", capitalised(&label), blind_spots::cell(spot));
+            tr!("{}: {}.", "{}：{}。", capitalised(&label), blind_spots::cell(spot))
         }
-        Evidence::Absent => return absence(&row.metric, &label),
-        Evidence::Seen(harmed)
-            if row.metric.is_flag() || row.is_about_losses() || !side.is_mostly_harmed() =>
-        {
-            tr!("{} ({})", "{}（{}）", harm(&range(side, scale)), frequency(harmed.len(), side))
-        }
-        Evidence::Seen(_) if scale.cell(side.typical()) == scale.cell(side.worst()) => {
-            harm(&scale.cell(side.worst()))
-        }
+        Evidence::Absent => absence(&row.metric, &label),
         Evidence::Seen(_) => {
-            let typical = harm(&scale.cell(side.typical()));
-            tr!(
-                "{typical} (median; worst {})",
-                "{typical}（中位数；最差 {}）",
-                scale.cell(side.worst())
-            )
+            let text = seen_harm(study, row, side);
+            let is_general = row.sides.iter().all(|other| seen_harm(study, row, other) == text);
+            let has_medians = !row.metric.is_flag() && row.sides.iter().all(Side::is_mostly_harmed);
+            match row.extremes() {
+                Some((low, high)) if !is_general && has_medians && row.fault.is_none() => {
+                    side_by_side(study, row, [low, high])
+                }
+                _ => scoped(study, side.point, is_general, &text),
+            }
         }
-    };
-    let is_general = row.sides.iter().all(|other| other.harmed().len() == side.harmed().len());
-    scoped(study, side.point, is_general, &text)
+    }
+}
+
+/// Says how much of a row's harm a side has, and how often.
+fn seen_harm(study: &Study<'_>, row: &Row, side: &Side) -> String {
+    let scale = row.metric.scale();
+    let harm = |amount: &str| under_fault(row, clause(study, row, side, amount));
+    let [median, worst] = [side.typical(), side.worst()].map(|value| scale.cell(value));
+    if row.metric.is_flag() || row.is_about_losses() || !side.is_mostly_harmed() {
+        tr!("{} ({})", "{}（{}）", harm(&range(side, scale)), frequency(side.harmed().len(), side))
+    } else if median == worst {
+        harm(&worst)
+    } else {
+        tr!("{} (median; worst {worst})", "{}（中位数；最差 {worst}）", harm(&median))
+    }
 }
 
 /// Says that a client cannot keep up even without a fault, if that is so in most trials of a point.
@@ -179,7 +180,7 @@ pub(super) fn scoped(study: &Study<'_>, point: usize, is_general: bool, text: &s
     if !study.is_comparison() {
         tr!("{}.", "{}。", capitalised(text))
     } else if is_general {
-        tr!("Either way, {text}.", "无论选哪个，{text}。")
+        tr!("In all variants, {text}.", "各种取值下，{text}。")
     } else {
         tr!("With {}, {text}.", "使用 {} 时，{text}。", study.name_in_sentence(point))
     }
@@ -232,7 +233,7 @@ fn clause(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> String {
         Metric::Stranded(client) => {
             tr!("the client {client} never writes again", "客户端 {client} 始终无法恢复写入")
         }
-        Metric::AnyUnprotected => tr!("a master is unprotected", "有主节点失去保护"),
+        Metric::AnyUnprotected => tr!("a master can no longer fail over", "有主节点无法再故障转移"),
         Metric::DataWiped => tr!("a shard loses all its data", "一个分片的数据全部丢失"),
         Metric::NoNewClients => tr!("new clients find no master", "新客户端找不到主节点"),
         Metric::KeysLost => tr!("masters lose {amount} key{plural}", "丢失 {amount} 个键"),
@@ -254,10 +255,10 @@ fn clause(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> String {
             tr!("{amount} request fails", "{amount} 个请求失败")
         }
         Metric::FailedRequests => tr!("{amount} requests fail", "{amount} 个请求失败"),
-        Metric::Unprotected if plural.is_empty() => {
-            tr!("{amount} master is unprotected", "{amount} 个主节点失去保护")
-        }
-        Metric::Unprotected => tr!("{amount} masters are unprotected", "{amount} 个主节点失去保护"),
+        Metric::Unprotected => tr!(
+            "{amount} master{plural} can no longer fail over",
+            "{amount} 个主节点无法再故障转移"
+        ),
         Metric::StaleReads => {
             tr!("clients get {amount} stale read{plural}", "读到 {amount} 次旧值")
         }

@@ -38,8 +38,8 @@ pub struct TrialRow {
     /// Digest of the trace. Two runs with the same digest are identical, event for event.
     pub digest: String,
     /// Metric values, keyed by name. Times are in milliseconds.
-    /// The time of an event that did not occur is null. In CSV, a count, a flag or a phase that
-    /// did not occur is 0, and an empty cell was not measured.
+    /// The time of an event that did not happen is null. In CSV, a count, a flag or a phase that
+    /// did not happen is 0, and an empty cell was not measured.
     pub metrics: BTreeMap<String, Option<f64>>,
 }
 

@@ -118,11 +118,6 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
     if let Some(remark) = repeated_elections(study) {
         report.text(remark);
     }
-    let is_gap = |metric: &Metric| matches!(metric, Metric::Gap | Metric::GapOf(_));
-    let shows_gaps = study.asked_metrics.is_empty() || study.asked_metrics.iter().any(is_gap);
-    if shows_gaps && let Some(remark) = verdict::client_remark(study) {
-        report.text(remark);
-    }
     for warning in verdict::warnings(study) {
         report.warning(warning);
     }

@@ -76,15 +76,18 @@ impl BudgetReport<'_> {
         let cost = failover_rate_text(choice.rounded_failover_rate(self.args.limit));
         if choice.cost.false_per_week > limit {
             report.warning(tr!(
-                "with the pauses assumed below, this costs about {cost}, which is more than \
+                "with the pauses assumed below, expect about {cost}, which is more than \
                  --limit {limit} accepts",
-                "按下面假设的暂停情况，代价约为{cost}，超过了 --limit {limit} 允许的范围"
+                "按下面假设的暂停情况，预计约有{cost}，超过了 --limit {limit} 允许的范围"
             ));
             return;
         }
         if self.args.max_outage.is_some() {
             let most = failover_rate_text(choice.false_per_week_at_most);
-            report.text(tr!("This costs at most {most} (95%).", "代价至多为{most}（95%）。"));
+            report.text(tr!(
+                "Expect at most {most} (95% confidence).",
+                "预计至多有{most}（置信度 95%）。"
+            ));
         }
     }
 

@@ -35,7 +35,7 @@ impl Series {
     }
 
     fn of_typical_trials(study: &Study<'_>, row: &Row) -> Series {
-        let centre = tr!("typical trial", "典型的试验");
+        let centre = tr!("median", "中位数");
         let mut series = Series::new(axis(study, row), centre, Some(all_trials()));
         series
             .estimates

@@ -13,7 +13,7 @@ use engine::rerun::drills::StandardFault;
 pub(super) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Sheet {
     let points = (0..study.results.grid.points.len()).step_by(study.faults.len());
     let variants = points.map(|point| study.variant_label(point)).collect();
-    let mut sheet = Sheet::new(vec![tr!("fault", "故障"), tr!("harm", "损失")], variants);
+    let mut sheet = Sheet::new(vec![tr!("fault", "故障"), tr!("effect", "后果")], variants);
     for fault in &study.faults {
         let mut rows = rows_under(study, fault);
         let telling = telling_rows(&rows);

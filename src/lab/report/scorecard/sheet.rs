@@ -1,13 +1,13 @@
 //! The scorecard as a table.
 
 use super::{Role, Row, Side, Strength, Verdict, rank, review};
+use crate::lab::bounds::Sample;
 use crate::lab::metric::Metric;
 use crate::lab::report::conclusion::Conclusion;
 use crate::lab::report::sheets::{Sheet, usual_phases};
 use crate::lab::report::spark::spark;
 use crate::lab::report::{Scale, blind_spots, study::Study, verdict::trials};
-use crate::lab::{bounds::Value, stats::quantile};
-use crate::support::report::{Tone, percent};
+use crate::support::report::{Tone, grouped};
 use engine::base::tr;
 use engine::rerun::Evidence;
 use engine::trace::phase::Phase;
@@ -17,7 +17,7 @@ const SPARK_WIDTH: usize = 16;
 
 #[derive(Default, PartialEq)]
 struct FigureCells {
-    /// The share of the trials that have the harm.
+    /// How many of the trials have the harm: `3/20`.
     share: String,
     typical: String,
     worst: String,
@@ -49,7 +49,7 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option
     if study.is_comparison() {
         labels.push(String::new());
     }
-    let numbers = vec![tr!("occurs", "出现"), tr!("typical", "典型"), tr!("worst", "最差")];
+    let numbers = vec![tr!("trials", "试验次数"), tr!("median", "中位数"), tr!("worst", "最差")];
     let mut sheet = Sheet::new(labels, numbers);
     let lines = if study.is_comparison() {
         let (lines, omitted) = comparison_lines(study, conclusion, most.unwrap_or(usize::MAX));
@@ -81,20 +81,15 @@ pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String>
     }
     let keys = study.variant_keys();
     let mut legend = if keys.len() > 1 {
-        let keys = keys.join(" / ");
-        tr!(
-            "Variants: {keys}. Verdicts compare with the first.",
-            "取值：{keys}。结论都是与第一种相比。"
-        )
+        tr!("Variants: {}. Baseline: the first.", "取值：{}。比较基准：第一种。", keys.join(" / "))
     } else {
-        let first = study.name_in_sentence(0);
-        tr!("Verdicts compare with {first}.", "结论都是与 {first} 相比。")
+        tr!("Baseline: {}.", "比较基准：{}。", study.name_in_sentence(0))
     };
     let mut sides = study.scorecard.rows.iter().flat_map(|row| &row.sides);
     if sides.any(|side| (1..side.trials.len()).contains(&side.never_recovered())) {
         legend = tr!(
-            "{legend} Typical: of the trials that recover.",
-            "{legend}典型值只统计恢复了的试验。"
+            "{legend} Medians leave out trials that never recover.",
+            "{legend}中位数不含始终未恢复的试验。"
         );
     }
     Some(legend)
@@ -125,8 +120,8 @@ pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
         (Metric::Stranded(client), _) => {
             tr!("{client} stays stuck", "{client} 一直卡住")
         }
-        (Metric::AnyUnprotected, _) => tr!("unprotected master", "主节点失去保护"),
-        (Metric::NoNewClients, _) => tr!("no new clients", "新客户端连不上"),
+        (Metric::AnyUnprotected, _) => tr!("a master cannot fail over", "有主节点无法故障转移"),
+        (Metric::NoNewClients, _) => tr!("new clients fail", "新客户端连不上"),
         (Metric::DataWiped, _) => tr!("data wiped", "数据被清空"),
         (Metric::TwoMasters, Role::Harm | Role::Figure) => tr!("two masters", "双主"),
         (Metric::NeedlessFailover, _) => tr!("needless failover", "不必要的故障转移"),
@@ -137,13 +132,12 @@ pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
 }
 
 fn figures(row: &Row, side: &Side) -> FigureCells {
-    let harmed = match side.evidence() {
-        Evidence::Seen(harmed) => harmed,
-        Evidence::Absent => return FigureCells::only_share(percent(0, 1)),
-        Evidence::NotMeasured(spot) => return FigureCells::only_share(blind_spots::cell(spot)),
-    };
-    let share = percent(harmed.len() as u64, side.trials.len() as u64);
-    if row.metric.is_flag() {
+    if let Evidence::NotMeasured(spot) = side.evidence() {
+        return FigureCells::only_share(blind_spots::cell(spot));
+    }
+    let harmed = side.harmed().len();
+    let share = format!("{}/{}", grouped(harmed), grouped(side.trials.len()));
+    if harmed == 0 || row.metric.is_flag() {
         return FigureCells::only_share(share);
     }
     let scale = row.metric.scale();
@@ -238,8 +232,7 @@ fn single_lines(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Vec<Line> {
         });
         if row.role == Role::Harm && row.has_occurred() {
             for (name, metric) in parts(study, &row.metric) {
-                let sample = study.sample(0, &metric);
-                lines.push(part_line(&name, sample.exact(), metric.scale()));
+                lines.push(part_line(&name, &study.sample(0, &metric), metric.scale()));
             }
         }
     }
@@ -262,6 +255,11 @@ fn parts(study: &Study<'_>, harm: &Metric) -> Vec<(String, Metric)> {
         parts.extend(study.clients().into_iter().map(|it| (it.clone(), Metric::LostOf(it))));
         parts.retain(|(_, it)| study.count(0, it) > 0 && study.sample(0, it).is_exact());
     }
+    if *harm == Metric::Gap && study.clients().len() > 1 {
+        let mut stuck = study.clients();
+        stuck.retain(|client| study.count(0, &Metric::Stuck(client.clone())) > 0);
+        parts.extend(stuck.into_iter().map(|it| (it.clone(), Metric::GapOf(it))));
+    }
     if matches!(harm, Metric::Downtime | Metric::FirstFailover) {
         let name = |phase: Phase| phase.name().to_string();
         parts.extend(usual_phases(study, 0).into_iter().map(|(phase, it)| (name(phase), it)));
@@ -273,8 +271,8 @@ fn parts(study: &Study<'_>, harm: &Metric) -> Vec<(String, Metric)> {
     parts
 }
 
-fn part_line(name: &str, values: &[f64], scale: Scale) -> Line {
-    let [typical, worst] = [0.5, 1.0].map(|q| scale.cell(quantile(values, q).map(Value::Exact)));
+fn part_line(name: &str, sample: &Sample, scale: Scale) -> Line {
+    let [typical, worst] = [0.5, 1.0].map(|q| scale.cell(sample.quantile(q)));
     let figures = FigureCells { share: String::new(), typical, worst };
     Line {
         label: format!("  {name}"),

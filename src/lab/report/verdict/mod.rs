@@ -1,7 +1,6 @@
 //! What every report must say besides its statistics: how many trials did not recover, and why
 //! trials failed.
 
-mod clients;
 mod failures;
 
 use std::collections::BTreeMap;
@@ -13,7 +12,6 @@ use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, Metric, Unsettled};
 use crate::scenario::faults::FAULT;
 use crate::support::report::{counted, grouped};
-pub(super) use clients::client_remark;
 use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::BlindSpot;
@@ -66,8 +64,8 @@ pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
             let count = grouped(count);
             let what = unsettled.text();
             warnings.push(tr!(
-                "{count} of {all} ended with writes served, but {what}.",
-                "{all}中有 {count} 次结束时可以写入，但{what}。"
+                "at the end of {count} of {all}, the servers accepted writes, but {what}.",
+                "{all}中有 {count} 次结束时服务器已能接受写入，但{what}。"
             ));
         }
     }
