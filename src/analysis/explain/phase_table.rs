@@ -44,8 +44,8 @@ impl Recap {
             });
         }
         if let Some(length) = self.aftermath() {
-            let note = tr!("the outage goes on", "仍然不可用");
-            rows.push(PhaseRow { name: tr!("afterwards", "此后"), length, note });
+            let note = tr!("writes are not back yet", "写入仍未恢复");
+            rows.push(PhaseRow { name: tr!("after promotion", "提升之后"), length, note });
         }
         rows.extend(self.first_write_row());
         rows
@@ -85,7 +85,7 @@ impl Recap {
         Some(match time.phase {
             Phase::Silence => {
                 let first = self.first_to_suspect.as_ref()?;
-                tr!("{first} is first to time out", "{first} 最先等到超时")
+                tr!("until {first} suspects {old}", "直到 {first} 怀疑 {old}")
             }
             Phase::Agreement | Phase::Detection => match (self.agreeing, &self.first_to_confirm) {
                 (Some(1), _) => tr!("one opinion is enough", "一方的判断就够了"),
@@ -100,14 +100,14 @@ impl Recap {
                 tr!("an earlier attempt has failed", "此前的尝试失败了")
             }
             Phase::ElectionDelay if self.earlier_election.is_some() => {
-                tr!("{} waits out a lost election", "{} 刚落选，须等待", candidate?)
+                tr!("{} waits after a lost election", "{} 刚落选，须等待", candidate?)
             }
             Phase::ElectionDelay if let Some(time) = self.late_news => {
                 let time = time.readable();
                 tr!("{} hears of FAIL after {time}", "{} 过了 {time} 才得知 FAIL", candidate?)
             }
             Phase::ElectionDelay => {
-                tr!("{} waits before asking", "{} 等待，然后请求投票", candidate?)
+                tr!("{} waits to ask for votes", "{} 等待，然后请求投票", candidate?)
             }
             Phase::Wait => tr!("{old} is down; no command yet", "{old} 已下线，还没有命令"),
             Phase::Request => tr!("until {old} pauses writes", "直到 {old} 暂停写入"),

@@ -254,9 +254,17 @@ fn row_of<'a>(rows: &'a [Timing], name: &str) -> &'a Timing {
 fn headline(rows: &[Timing], kernel: Option<&String>) -> String {
     let [single, batch] = ours(kernel).map(|name| row_of(rows, &name).measured.ratio);
     let name = kernel.map_or("Slotscope", String::as_str);
+    if single < 1.0 {
+        let slower = 100.0 * (1.0 - single);
+        return tr!(
+            "{name}'s CRC16 is {slower:.0}% slower than the one in Redis (speed in batches: \
+             {batch:.1}x).",
+            "{name} 的 CRC16 比 Redis 的慢 {slower:.0}%（批量计算时速度为它的 {batch:.1} 倍）。"
+        );
+    }
     tr!(
-        "{name} is {single:.1}x as fast as Redis's table, and {batch:.1}x in batches.",
-        "{name} 的速度是 Redis 查表法的 {single:.1} 倍，批量计算时为 {batch:.1} 倍。"
+        "{name}'s CRC16 is {single:.1}x as fast as the one in Redis, and {batch:.1}x in batches.",
+        "{name} 的 CRC16 速度是 Redis 的 {single:.1} 倍，批量计算时为 {batch:.1} 倍。"
     )
 }
 
@@ -266,7 +274,7 @@ fn in_practice(rows: &[Timing], kernel: Option<&String>) -> String {
     let share = |name| format!("{:.1}%", row_of(rows, name).measured.ns_per_key / 10.0);
     tr!(
         "At a million keys a second, hashing takes {} of a core instead of {}.",
-        "每秒处理一百万个键时，哈希计算占用一个核心的 {}，查表法则是 {}。",
+        "每秒处理一百万个键时，哈希计算占用一个核心的 {}，Redis 的算法则是 {}。",
         share(&single),
         share(BASELINE)
     )
@@ -311,7 +319,7 @@ fn describe_keys(keys: &Workload, are_own: bool) -> String {
         tr!("A typical mix", "典型的混合键")
     };
     tr!(
-        "{source}: {count}, {:.1} bytes on average. All slots agree.",
+        "{source}: {count}, {:.1} bytes on average. All functions compute the same slots.",
         "{source}：{count}，平均 {:.1} 字节。各函数算出的槽完全一致。",
         keys.mean_len()
     )
@@ -326,7 +334,7 @@ fn add_placements(report: &mut Report, placements: &Placements) {
     let masters = counted(placements.masters, "master", "个主节点");
     let mut table = Table::new([
         Column::left(masters),
-        Column::right(tr!("fullest", "最满的节点")),
+        Column::right(tr!("fullest master", "最满的节点")),
         Column::right(tr!("moved if one joins", "加一个时迁移")),
         Column::right(tr!("if one leaves", "减一个时迁移")),
     ]);
@@ -337,7 +345,7 @@ fn add_placements(report: &mut Report, placements: &Placements) {
         let label = method.label.to_string();
         table.row([label, excess(method.fullest), share(method.moved_on_join), on_leave]);
     }
-    table.row([tr!("random master", "随机选主节点"), excess(placements.fullest_by_chance)]);
+    table.row([tr!("random placement", "随机放置"), excess(placements.fullest_by_chance)]);
     report.table(table);
     report.aside(tr!(
         "Only with slots can you choose which keys move, and to which master.",

@@ -94,7 +94,7 @@ impl GoalResult {
     pub(super) fn of_harm(at: Dur, harm: Option<Text>) -> GoalResult {
         let ok = harm.is_none();
         let text = harm.unwrap_or_else(|| {
-            Text::of(|lang| tr!(lang, "Nothing else was harmed", "没有造成其他损害"))
+            Text::of(|lang| tr!(lang, "Nothing else was broken", "没有造成其他问题"))
         });
         GoalResult { ok, at, text, is_about_harm: true, ..GoalResult::default() }
     }

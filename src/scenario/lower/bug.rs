@@ -83,12 +83,12 @@ impl Lower {
         let found = occurrences(lines, code);
         let [first] = found[..] else {
             let message = tr!(
-                "these lines occur {} times in `code`",
+                "these lines appear {} times in `code`",
                 "这几行在 `code` 中出现了 {} 次",
                 found.len()
             );
             let help = tr!(
-                "copy whole lines that occur once in `code`",
+                "copy whole lines that appear once in `code`",
                 "请完整地抄写在 `code` 中只出现一次的行"
             );
             return self.reject(place, message, help);

@@ -79,7 +79,7 @@ table! {
 
 table! {
     Exercise = "[lesson.exercise]",
-        "A separate run with the same deployment and clients, other steps, and the actions of the learner. An answer also fails if it does more harm than the `solution`.";
+        "A separate run with the same deployment and clients, other steps, and the actions of the learner. An answer also fails if it does more damage than the `solution`.";
     task: Option<Spanned<Text>> = TEXTS, "required", "The goal.";
     hints: Vec<Spanned<Text>> = "list of texts", "none", "From a first clue to the complete solution.";
     points: Words = POINTERS, "nothing", "What the stage highlights.";

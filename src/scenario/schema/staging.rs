@@ -47,7 +47,7 @@ table! {
     number: Option<Spanned<Measure>> = "one measure", "required without `outage`", "How to measure it; see `number`.";
     outage: bool = "true or false", "false", "Whether to show the longest outage, as `run` reports it, instead of a `number`.";
     none: Option<Spanned<Text>> = TEXTS, "did not happen", "What to show if the run has no such number, such as `no failover`.";
-    step: Vec<Spanned<Step>> = "tables", "the lesson's", "Steps of a run of its own in which to measure, such as a stall that shows the price of a short timeout.";
+    step: Vec<Spanned<Step>> = "tables", "the lesson's", "Steps of a run of its own in which to measure, such as a stall that shows the drawback of a short timeout.";
 }
 
 table! {

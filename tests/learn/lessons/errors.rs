@@ -129,7 +129,7 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
         Mistake {
             replace: "wrong = 'print",
             by: "wrong = 'say",
-            error: "these lines occur 0 times",
+            error: "these lines appear 0 times",
         },
         Mistake {
             replace: r#""n1> PING""#,

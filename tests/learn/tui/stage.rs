@@ -165,7 +165,7 @@ fn the_bar_has_true_proportions_and_each_band_stands_in_its_phase() {
         // n1 dies at 3 s, is suspected at 8.68 s, and is replaced at 11.81 s.
         let suspected = left + (usize::from(size.0) - 1 - left) * 5_680 / 8_810;
         let label = if size.0 > 80 { " 2 " } else { " agreement" };
-        assert!(column_in("to scale", label).abs_diff(suspected) <= 1, "{}", screen(&model));
+        assert!(column_in("duration", label).abs_diff(suspected) <= 1, "{}", screen(&model));
         assert_eq!(column_in("▏killed", "▏"), left);
         assert!((agreement..delay).contains(&column_in("▏suspects", "▏suspects")));
         assert!((delay..votes).contains(&column_in("▏copy of n1", "▏waits")));

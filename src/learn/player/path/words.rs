@@ -62,8 +62,8 @@ localized! {
     PICK: "What should replace the marked code?", "标出的代码应该换成哪一个？";
     CHECKING: "The run goes on to its end.", "继续运行到结束。";
     NOTHING_DONE: "This is what happens if you do nothing.", "什么都不做，结果就是这样。";
-    UNDO_HARM: "The goals are met, but at too high a price. Undo that, or start over.",
-        "目标达成了，但代价太大。请撤销这个操作，或者重新开始。";
+    UNDO_HARM: "The goals are met, but you broke something else. Undo that, or start over.",
+        "目标达成了，但造成了别的问题。请撤销这个操作，或者重新开始。";
     TOO_LATE: "Your commands are right, but they came too late. At the start of the exercise, they \
         solve it.",
         "命令是对的，但来得太晚了。同样的命令在练习开始时执行，就能完成练习。";

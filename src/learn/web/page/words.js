@@ -104,7 +104,7 @@ const WORDS = {
   h_cards: ["Each node is a card. A filled title means a master that accepts commands, and a dashed card is down.", "每个节点是一张卡片。标题为实色的是正在接受命令的主节点，虚线卡片表示节点已宕机。"],
   h_arrows: ["A small arrow leads from a master to its replica. Other arrows are messages. Nothing gets through an arrow with ✕.", "小箭头从主节点指向它的从节点，其他箭头是消息。带 ✕ 的箭头不通。"],
   h_wall: ["A red wall surrounds the hosts that a partition has cut off.", "红墙围住的是因网络分区而断开的主机。"],
-  h_timeline: ["A failover has a column for each phase, and a lane with the state of each host. Amber is doubt, and red is harm. The bar above shows the phases to scale. The columns are stretched, so that every event has room.", "故障转移的每个阶段占一列，每台主机的状态占一行。琥珀色表示怀疑，红色表示损害。上方的横条按真实比例显示各阶段；各列经过拉伸，好让每个事件都放得下。"],
+  h_timeline: ["A failover has a column for each phase, and a lane with the state of each host. Amber marks suspicion, and red a failure or a loss. The bar above shows how long each phase took. A column is as wide as its events need.", "故障转移的每个阶段占一列，每台主机的状态占一行。琥珀色表示怀疑，红色表示故障或数据丢失。上方的横条显示各阶段的实际时长；列宽只取决于其中有多少事件。"],
   h_bar: ["The run bar at the bottom shows the whole run. A triangle is a step, amber is an outage, and red marks lost writes.", "底部的进度条显示整次运行。三角形是步骤，琥珀色是中断，红色表示写入丢失。"],
   h_try: ["Each change starts a new branch. The original run is kept, so you can compare them.", "你的每次操作都会产生一个新的分支。原来的运行会保留，可以互相对照。"],
   h_keys: ["Typing goes to the console. These keys work while it is empty.", "键入的文字会进入控制台。控制台为空时，可以使用这些按键。"],

@@ -150,7 +150,7 @@ impl Scene<'_> {
             choice: self.choice_of(&story.attempt),
             gutter: layout.gutter,
             width: layout.width,
-            scale_name: tr!(self.lang, "to scale", "按比例"),
+            scale_name: tr!(self.lang, "duration", "实际时长"),
             phases,
             ticks: Vec::new(),
             lanes: self.failover_lanes(&layout, now, cue),

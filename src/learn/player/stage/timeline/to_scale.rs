@@ -11,7 +11,7 @@ use super::story::Attempt;
 use super::{Tick, TimeFigure};
 use crate::analysis::explain::marks::past_marks;
 use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
+use crate::learn::player::stage::{Cue, Scene, Span};
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::Fact;
@@ -107,7 +107,6 @@ impl Scene<'_> {
         }
         TimeFigure {
             name: tr!(self.lang, "Timeline", "时间线"),
-            title: Some(Phrase::new(tr!(self.lang, "to scale", "按比例"), Ink::Faint)),
             gutter,
             width,
             ticks: self.ticks(time.clone(), column, width, cue),
