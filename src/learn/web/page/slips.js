@@ -31,7 +31,7 @@ function releaseCard() {
 const DOUBLED_KEY_TIME = 700;
 const lastKey = { name: "", node: -1, at: 0 };
 
-/** Notes a key, and returns whether it would take back the one before. @param {KeyboardEvent} event */
+/** Notes a key, and returns whether it would undo the last one. @param {KeyboardEvent} event */
 function isDoubled({ key, ctrlKey, timeStamp }) {
   if (key === "Control") return false;
   const name = ctrlKey ? `^${key}` : key;
