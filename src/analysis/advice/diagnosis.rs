@@ -200,10 +200,7 @@ impl Diagnosis {
         if self.standing() != Standing::Healthy {
             return self.writes().sentence();
         }
-        tr!(
-            "Clients can write, the replicas follow, and all agree.",
-            "客户端可以写入，从节点正常复制，各方看法一致。"
-        )
+        tr!("The deployment is healthy.", "部署状态正常。")
     }
 }
 

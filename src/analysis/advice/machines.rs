@@ -27,7 +27,7 @@ pub(super) fn check_machines(w: &World, diagnosis: &mut Diagnosis) {
     };
     diagnosis.add(ProblemKind::Stopped, with(|host| !host.is_up()));
     diagnosis.add(ProblemKind::Frozen, with(|host| host.paused));
-    diagnosis.add(ProblemKind::CutOff, cut_off_nodes(w));
+    diagnosis.add(ProblemKind::CutOff, nodes_of_links(w, broken_links(w)));
     diagnosis.add(ProblemKind::DiskFull, with(|host| host.disk_full));
 }
 
@@ -38,11 +38,10 @@ pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
     w.net.cuts.keys().chain(slow.map(|(link, _)| link)).copied().collect()
 }
 
-/// Returns the nodes among few hosts such that every broken link has one of them at an end. If
+/// Returns the nodes among few hosts such that every link has one of them at an end. If
 /// those are only clients, it returns the nodes that they cannot reach.
-fn cut_off_nodes(w: &World) -> Vec<HostId> {
+pub(crate) fn nodes_of_links(w: &World, mut links: Vec<(HostId, HostId)>) -> Vec<HostId> {
     let is_node = |host: HostId| host.index() < w.plan.nodes.len();
-    let mut links = broken_links(w);
     links.retain(|&(from, to)| is_node(from) || is_node(to));
     let ends: BTreeSet<HostId> = links.iter().flat_map(|&(from, to)| [from, to]).collect();
     // Between only two hosts, neither is more to blame.
@@ -51,6 +50,7 @@ fn cut_off_nodes(w: &World) -> Vec<HostId> {
     if nodes.is_empty() {
         nodes.extend(ends.into_iter().filter(|&end| is_node(end)));
     }
+    nodes.sort();
     nodes
 }
 

@@ -26,7 +26,7 @@ pub(crate) mod directory;
 pub(crate) mod hazards;
 pub(crate) mod json;
 mod loss;
-mod machines;
+pub(crate) mod machines;
 pub(crate) mod obstacles;
 mod operator;
 mod problem_text;

@@ -213,8 +213,6 @@ impl RepairPlan {
         let summary = self.summary(directory);
         if let Some(finding) = &self.finding {
             space_latin_words(&tr!("If {finding}: {summary}.", "如果{finding}：{summary}。"))
-        } else if listing::numbered_steps(&self.remedy, directory).is_empty() {
-            tr!("Nothing needs to be done.", "什么都不用做。")
         } else {
             space_latin_words(&tr!("Plan: {summary}.", "方案：{summary}。"))
         }

@@ -5,7 +5,6 @@
 //! and need not have finished.
 //!
 //! - [`Summary::verdict`] is a few short sentences, such as "n4 replaced n1. Outage: 19.4 s."
-//! - [`Summary::key_moments`] tells the story in a few timed sentences.
 //! - [`Summary::lost`] says why masters were not replaced.
 //! - [`Summary::failovers`] has a [`Recap`] of each failover. [`Recap::add_phases`] adds its phases
 //!   to a report, as a table with bars. A reader of logs fills in a `Recap` itself, as far as it
@@ -19,7 +18,7 @@ use super::fates::MasterFates;
 use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
-use super::recap::{KeyMoment, Recap};
+use super::recap::Recap;
 use super::story::stops_process;
 use super::{forms_in_part, lost_masters, waits_for};
 use crate::support::report::{Report, abbreviated_names, counted};
@@ -274,26 +273,6 @@ impl Summary {
                 restarts.len()
             ),
         }
-    }
-
-    /// Returns the key moments of all failovers and failures, in chronological order.
-    pub fn key_moments(&self) -> Vec<KeyMoment> {
-        let recaps = self.failovers.iter().chain(&self.attempts);
-        let mut moments: Vec<KeyMoment> = recaps.flat_map(Recap::key_moments).collect();
-        let restarted = self.restarts.iter().map(|restart| (&restart.master, Some(restart.from)));
-        let lost = self.lost.iter().map(|lost| (&lost.masters[0], lost.since));
-        for (master, since) in restarted.chain(lost) {
-            // The moments of a failover include its fault.
-            if let Some(at) = since.filter(|at| moments.iter().all(|moment| moment.at != *at)) {
-                moments.push(KeyMoment { at, text: tr!("{master} goes down", "{master} 下线") });
-            }
-        }
-        for Restart { master, to, .. } in &self.restarts {
-            moments.push(KeyMoment { at: *to, text: tr!("{master} restarts", "{master} 重启") });
-        }
-        moments.sort_by_key(|moment| moment.at);
-        moments.dedup();
-        moments
     }
 
     /// Adds what the deployment waits for, and the remarks.

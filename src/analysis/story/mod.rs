@@ -1,29 +1,36 @@
 //! The short story of a run: its faults, its commands and the key moments of its failovers.
 
 pub(crate) mod ending;
+mod final_state;
 pub(crate) mod operations;
-mod series;
+mod routines;
+
+use std::collections::BTreeSet;
 
 use crate::analysis::explain::recap::{KeyMoment, Recap};
 use crate::analysis::explain::summary::Summary;
-use crate::analysis::story::operations::{Operation, operations, takeover_moment};
-use crate::scenario::Scenario;
 use crate::support::report::{Cell, Column, Table, Tone, counted};
 use engine::base::{Lang, SimTime, tr};
-use engine::trace::{Event, Fact};
+use engine::trace::Fact;
 use engine::world::World;
-use series::condense;
+use operations::{Operation, operations, takeover_moment};
+use routines::{routine_of, start_of_routine};
 
 /// The order in which moments get a place in a story that is too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
-    /// The cause of the slowest failover, and its promotion.
-    Main,
+    /// The fault or command behind the slowest failover.
+    Cause,
     Fault,
+    Repair,
+    /// The promotion in the slowest failover.
+    Promotion,
     Command,
+    OtherFailover,
     /// The other moments of the slowest failover.
     Detail,
-    OtherFailover,
+    /// What a fault does to a node, such as the loss of a file's end.
+    Effect,
     Narration,
 }
 
@@ -32,7 +39,7 @@ pub(crate) struct RunStory {
     formed: SimTime,
     /// In chronological order.
     lines: Vec<StoryLine>,
-    /// The same story without narration, and with one line for each series of faults or commands.
+    /// The same story without narration, and with one line for each long routine.
     condensed: Vec<StoryLine>,
 }
 
@@ -41,50 +48,64 @@ struct StoryLine {
     rank: Rank,
     at: SimTime,
     text: String,
-    /// The number of moments that the line covers.
-    count: usize,
 }
 
 impl StoryLine {
     fn of_moment(rank: Rank, moment: KeyMoment) -> StoryLine {
-        StoryLine { rank, at: moment.at, text: moment.text, count: 1 }
+        StoryLine { rank, at: moment.at, text: moment.text }
     }
 
     fn of_operation(operation: &Operation, main: Option<&Recap>) -> StoryLine {
         let at = operation.at;
         let causes = main.map(|recap| [recap.milestones.down_since, recap.milestones.began]);
-        let rank = if causes.is_some_and(|causes| causes.contains(&Some(at))) {
-            Rank::Main
-        } else if operation.kind.is_command() {
-            Rank::Command
-        } else {
-            Rank::Fault
-        };
-        StoryLine { rank, at, text: operation.text.clone(), count: 1 }
+        let is_cause = matches!(operation.rank, Rank::Fault | Rank::Command)
+            && causes.is_some_and(|causes| causes.contains(&Some(at)));
+        let rank = if is_cause { Rank::Cause } else { operation.rank };
+        StoryLine { rank, at, text: operation.text.clone() }
     }
 }
 
 impl RunStory {
-    /// A lesson's narration is left out, because it describes the player's screen.
-    pub fn of(w: &World, summary: &Summary, scenario: &Scenario) -> RunStory {
+    pub fn of(w: &World, summary: &Summary) -> RunStory {
         let Some(formed) = w.formed_at else { return RunStory::default() };
         let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
         let main = summary.slowest().or(summary.attempts.first());
-        let operations = operations(w, events);
-        let failovers = failover_lines(summary, main);
-
-        let mut lines =
-            Vec::from_iter(operations.iter().map(|it| StoryLine::of_operation(it, main)));
-        lines.extend_from_slice(&failovers);
-        if main.is_none() && scenario.lesson.is_none() {
-            lines.extend(narration(w, events));
+        let mut lines = Vec::new();
+        let mut condensed = Vec::new();
+        let mut begun = BTreeSet::new();
+        for operation in operations(w, events) {
+            let line = StoryLine::of_operation(&operation, main);
+            match routine_of(w, &operation) {
+                Some(step) if begun.insert(step) => {
+                    let start = start_of_routine(w, step, &operation);
+                    condensed.push(StoryLine::of_moment(line.rank.min(Rank::Fault), start));
+                }
+                Some(_) if line.rank != Rank::Cause => {}
+                _ => condensed.push(line.clone()),
+            }
+            lines.push(line);
         }
-        lines.sort_by_key(|line| line.at);
-
-        let mut condensed = series_lines(w, &operations, main);
-        condensed.extend(failovers);
-        condensed.sort_by_key(|line| line.at);
+        let failovers = failover_lines(summary, main);
+        for story in [&mut lines, &mut condensed] {
+            story.extend_from_slice(&failovers);
+            story.sort_by_key(|line| line.at);
+        }
         RunStory { formed, lines, condensed }
+    }
+
+    /// Adds the scenario's narration, unless a part of it is missing in the current language.
+    pub fn add_narration(&mut self, w: &World) {
+        let mut narration = Vec::new();
+        for event in w.trace.events.iter().filter(|event| event.at >= self.formed) {
+            let Fact::Say { text } = &event.fact else { continue };
+            let shown = w.plan.text_in(text, Lang::current());
+            if Lang::current() == Lang::Zh && shown.is_ascii() {
+                return;
+            }
+            narration.push(StoryLine { rank: Rank::Narration, at: event.at, text: shown.into() });
+        }
+        self.lines.extend(narration);
+        self.lines.sort_by_key(|line| line.at);
     }
 
     /// Returns a table with at most `most` rows, unless the faults and commands need more. They
@@ -123,41 +144,14 @@ fn shorten(lines: &mut Vec<StoryLine>, room: usize) -> Vec<StoryLine> {
     omitted
 }
 
-/// Returns a line for each series. The cause of the main failover keeps a line of its own.
-fn series_lines(w: &World, operations: &[Operation], main: Option<&Recap>) -> Vec<StoryLine> {
-    let mut lines = Vec::new();
-    for series in condense(w, operations) {
-        let first = StoryLine::of_operation(series.first(), main);
-        let members = series.operations();
-        lines.push(StoryLine { text: series.text.clone(), count: members.len(), ..first });
-        let singles = members.iter().map(|member| StoryLine::of_operation(member, main));
-        lines.extend(singles.filter(|line| line.rank == Rank::Main && line.at > first.at));
-    }
-    lines
-}
-
 fn describe_omitted(lines: &[StoryLine]) -> String {
-    let mut faults = 0;
-    let mut commands = 0;
-    let mut others = 0;
-    for line in lines {
-        match line.rank {
-            Rank::Fault => faults += line.count,
-            Rank::Command => commands += line.count,
-            _ => others += line.count,
-        }
+    let events = counted(lines.len(), "more event", "个事件");
+    let faults = lines.iter().filter(|line| line.rank <= Rank::Fault).count();
+    if faults == 0 {
+        return tr!("({events} not shown)", "（另有 {events}未列出）");
     }
-    let mut parts = Vec::new();
-    if faults > 0 {
-        parts.push(counted(faults, "more fault", "个故障"));
-    }
-    if commands > 0 {
-        parts.push(counted(commands, "more command", "条命令"));
-    }
-    if others > 0 {
-        parts.push(counted(others, "other event", "个事件"));
-    }
-    tr!("and {}", "另有 {}", parts.join(&tr!(", ", "、")))
+    let faults = counted(faults, "fault", "个故障");
+    tr!("({events} not shown, including {faults})", "（另有 {events}未列出，含 {faults}）")
 }
 
 /// Returns the key moments of the main failover, and one moment for each of the others.
@@ -181,20 +175,9 @@ fn main_failover_lines(recap: &Recap) -> impl Iterator<Item = StoryLine> {
     let promoted = recap.milestones.promoted;
     let promotion = promoted.and_then(|at| moments.iter().rposition(|moment| moment.at <= at));
     moments.into_iter().enumerate().map(move |(i, moment)| {
-        StoryLine::of_moment(if Some(i) == promotion { Rank::Main } else { Rank::Detail }, moment)
+        StoryLine::of_moment(
+            if Some(i) == promotion { Rank::Promotion } else { Rank::Detail },
+            moment,
+        )
     })
-}
-
-/// Returns the narration, unless a part of it is missing in the current language.
-fn narration(w: &World, events: &[Event]) -> Vec<StoryLine> {
-    let mut lines = Vec::new();
-    for event in events {
-        let Fact::Say { text } = &event.fact else { continue };
-        let shown = w.plan.text_in(text, Lang::current());
-        if Lang::current() == Lang::Zh && shown.is_ascii() {
-            return Vec::new();
-        }
-        lines.push(StoryLine { rank: Rank::Narration, at: event.at, text: shown.into(), count: 1 });
-    }
-    lines
 }

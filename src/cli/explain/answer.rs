@@ -1,5 +1,6 @@
 //! The default report: the outage and its largest share, the phases, and the causes.
 
+use crate::analysis::story::RunStory;
 use crate::analysis::story::ending::Ending;
 use std::collections::BTreeSet;
 
@@ -21,7 +22,7 @@ use engine::world::{World, unsimulated};
 /// The number of failovers up to which each has a row. More are summarised by phase.
 const MAX_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
-const MAX_MOMENTS: usize = 5;
+const MAX_MOMENTS: usize = 6;
 /// The number of remarks on a failover without `-v`.
 const MAX_REMARKS: usize = 2;
 
@@ -80,6 +81,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
         }
     }
     causes::add_losses(report, w, summary);
+    add_outdated_successors(report, w, summary);
     add_empty_restarts(report, w, summary);
     summary.add_remarks(report);
 }
@@ -137,19 +139,31 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
 fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     report.blank();
     let unusual = [slowest].into_iter().chain(&summary.failovers).find(|r| !r.remarks.is_empty());
-    let has_delay = slowest.shown_phases().iter().any(|it| it.phase == Phase::ElectionDelay);
-    match unusual {
-        // The details have them all.
-        Some(_) if report.is_verbose() => {}
-        Some(recap) => {
-            let shown = recap.remarks.len().min(MAX_REMARKS);
-            report.text(recap.remarks[..shown].join(&tr!(" ", "")));
+    // The details of `-v` have all remarks.
+    if let Some(recap) = unusual
+        && !report.is_verbose()
+    {
+        let shown = recap.remarks.len().min(MAX_REMARKS);
+        report.text(recap.remarks[..shown].join(&tr!(" ", "")));
+    }
+}
+
+/// Names the replicas that were promoted while they still followed an earlier master.
+fn add_outdated_successors(report: &mut Report, w: &World, summary: &Summary) {
+    for recap in &summary.failovers {
+        if !w.is_cluster()
+            && let Some(new) = &recap.successor
+            && let Some((host, promoted)) = w.host(new).zip(recap.milestones.promoted)
+            && let Some(followed) = w.last_master(host, promoted)
+            && w.names.host_name(followed) != recap.master
+        {
+            let followed = w.names.host_name(followed);
+            let old = &recap.master;
+            report.text(tr!(
+                "When {new} replaced {old}, it was still a replica of {followed}.",
+                "{new} 接替 {old} 时，仍是 {followed} 的从节点。"
+            ));
         }
-        None if slowest.is_cluster_down && has_delay => report.text(tr!(
-            "During the election delay, the other masters refused all writes.",
-            "在选举前等待期间，其他主节点拒绝一切写入。"
-        )),
-        None => {}
     }
 }
 
@@ -191,16 +205,8 @@ fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTim
 
 /// Tells the story of a run in which no replica was promoted.
 fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
-    let mut table = Table::new([Column::right(""), Column::left("")]);
-    let moments = summary.key_moments();
-    let most = if report.is_verbose() { moments.len() } else { MAX_MOMENTS };
-    for moment in moments.iter().take(most) {
-        table.row([since_formed(w, moment.at).readable(), moment.text.clone()]);
-    }
-    if moments.len() > most {
-        table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
-    }
-    report.table(table);
+    let most = if report.is_verbose() { usize::MAX } else { MAX_MOMENTS };
+    report.table(RunStory::of(w, summary).table(most, most));
     if let Some(restart) = summary.restarts.iter().find(|it| summary.was_found_down(it)) {
         add_obstacles_at(report, w, &restart.master, just_before(restart.to));
     }

@@ -1,7 +1,6 @@
-//! The timeline of `slotscope run -v`: a line per event, with repetitive events combined.
+//! The timeline of `slotscope run -v`: a line per event. Only a migration of slots shares one.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::discriminant;
 
 use crate::learn::player::words;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
@@ -10,10 +9,8 @@ use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, Fact, HostId, Level, NodeId};
 use engine::world::World;
 
-/// Similar events within this time of each other are combined.
+/// Moves of slots within this time of each other belong to one migration.
 const MERGE_WINDOW: Dur = Dur::secs(1);
-/// A timeline with more lines than this is printed in short form.
-const MAX_LINES: usize = 5_000;
 /// The number of entries in each line of the legend.
 const MARKS_PER_LINE: usize = 4;
 /// The number of moves that one node must see before they share a line.
@@ -27,18 +24,14 @@ pub(super) fn add(report: &mut Report, w: &World) {
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = find_migrations(&shown);
     let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-    if shown.iter().filter(|event| migration_of(&moves, event).is_none()).count() > MAX_LINES {
-        add_collapsed(&mut table, w, &shown);
-    } else {
-        let mut printed = BTreeSet::new();
-        for event in shown {
-            let Some(series) = migration_of(&moves, event) else {
-                table.row(row(w, event, &source_name(w, event), event_text(w, event)));
-                continue;
-            };
-            if printed.insert((series.pair, series.first)) {
-                table.row(row(w, event, &tr!("nodes", "各节点"), series.text(w)));
-            }
+    let mut printed = BTreeSet::new();
+    for event in shown {
+        let Some(series) = migration_of(&moves, event) else {
+            table.row(row(w, event, &source_name(w, event), event_text(w, event)));
+            continue;
+        };
+        if printed.insert((series.pair, series.first)) {
+            table.row(row(w, event, &tr!("nodes", "各节点"), series.text(w)));
         }
     }
     report.table(table);
@@ -79,41 +72,6 @@ fn format_time(w: &World, at: SimTime) -> String {
     format!("{sign}{}.{:03} s", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
 }
 
-/// Similar events that share a line.
-struct Burst<'a> {
-    first: &'a Event,
-    /// The number of events after the first.
-    more: usize,
-    last: SimTime,
-}
-
-/// Adds events, collapsing similar events within one second into a single line with a count.
-fn add_collapsed(table: &mut Table, w: &World, events: &[&Event]) {
-    let mut bursts: Vec<Burst<'_>> = Vec::new();
-    for &event in events {
-        let mut recent =
-            bursts.iter_mut().rev().take_while(|it| event.at.since(it.first.at) <= MERGE_WINDOW);
-        match recent.find(|it| discriminant(&it.first.fact) == discriminant(&event.fact)) {
-            Some(burst) => {
-                burst.more += 1;
-                burst.last = event.at;
-            }
-            None => bursts.push(Burst { first: event, more: 0, last: event.at }),
-        }
-    }
-    for Burst { first: event, more, last } in bursts {
-        let mut text = event_text(w, event);
-        if more > 0 {
-            let last = format_time(w, last);
-            text += &tr!(
-                " (and {more} more like this until {last})",
-                "（到 {last} 为止还有 {more} 条类似事件）"
-            );
-        }
-        table.row(row(w, event, &source_name(w, event), text));
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct NodePair {
     from: NodeId,
@@ -151,10 +109,9 @@ impl SlotSeries {
         let slots = counted(slots, "slot", "个槽");
         let from = name(self.pair.from);
         let to = name(self.pair.to);
-        let last = format_time(w, self.last);
         tr!(
-            "move {slots} from {from} to {to} in their slot tables, one by one until {last}",
-            "在各自的槽表里把 {slots}逐个从 {from} 改到 {to} 名下，直到 {last}"
+            "begin to move {slots} from {from} to {to} in their slot tables, one by one",
+            "开始在各自的槽表里把 {slots}逐个从 {from} 改到 {to} 名下"
         )
     }
 }

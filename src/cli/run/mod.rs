@@ -54,8 +54,8 @@ pub struct RunArgs {
     ))]
     format: Format,
     #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_BUDGET, help = tr!(
-        "For JSON, limit for the reruns that find which of several faults a harm needs. 0 skips them",
-        "输出 JSON 时，为确定每项损害由哪些故障造成而重跑，事件数的上限。0 表示不重跑"
+        "Limit the extra runs that find which fault caused an outage or a loss, for JSON. 0 skips them",
+        "输出 JSON 时，会通过重跑找出是哪个故障造成了不可用或数据丢失；此项限制重跑的事件数，0 表示不重跑"
     ))]
     budget: u64,
     #[arg(long, value_name = "FILE", help = tr!(

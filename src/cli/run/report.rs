@@ -28,9 +28,8 @@ const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_CHART: usize = 6;
 /// Faults and commands get this many lines even if the report then needs more than one screen.
 const MAX_FAULT_LINES: usize = 14;
-/// A report that is still longer than this keeps fewer of them, but never fewer than the minimum.
+/// A report that is still longer than this keeps fewer of them.
 const MAX_LINES: usize = 30;
-const MIN_FAULT_LINES: usize = 6;
 /// The number of reasons why a deployment does not form, without `-v`.
 const MAX_CONDITIONS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
@@ -73,7 +72,14 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     if output::report().is_verbose() {
         return run.full_report();
     }
-    let story = RunStory::of(world, &run.summary, scenario);
+    let mut story = RunStory::of(world, &run.summary);
+    // A lesson's narration describes the player's screen.
+    if scenario.lesson.is_none()
+        && run.summary.failovers.is_empty()
+        && run.summary.attempts.is_empty()
+    {
+        story.add_narration(world);
+    }
     run.one_screen_report(&story).unwrap_or_else(|| run.overlong_report(&story))
 }
 
@@ -110,7 +116,7 @@ impl RunReport<'_> {
     fn overlong_report(&self, story: &RunStory) -> Report {
         let table = story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES);
         let mut report = self.short_report(table, RequestChart::Shown);
-        for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
+        for faults in (1..=MAX_FAULT_LINES).rev() {
             if report.height() <= MAX_LINES {
                 break;
             }

@@ -82,7 +82,7 @@ const INCIDENTS: &[Incident] = &[
     },
     Incident {
         name: "cluster/8-new-address",
-        wanted: &["At the end, clients can write, the replicas follow"],
+        wanted: &["At the end, the cluster is healthy"],
         unwanted: &["Plan:"],
     },
     Incident {
@@ -139,7 +139,7 @@ const INCIDENTS: &[Incident] = &[
     Incident {
         name: "sentinel/rotated",
         wanted: &["At the end, clients can write", "NOAUTH", "sentinel set orders auth-pass"],
-        unwanted: &["failed and was not replaced", "Still, n1 is down", "Why nobody"],
+        unwanted: &["failed and was not replaced", "; n1 is down", "Why nobody"],
     },
     Incident {
         name: "sentinel/moved",

@@ -5,7 +5,7 @@ use ratatui::crossterm::event::KeyCode;
 
 use super::session::Visitor;
 
-const HEALTHY: &str = "Clients can write, the replicas follow, and all agree.";
+const HEALTHY: &str = "The deployment is healthy.";
 
 /// Returns the text of the guide in one line.
 fn guide(user: &Visitor) -> String {

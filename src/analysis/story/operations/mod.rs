@@ -3,8 +3,9 @@
 mod links;
 mod targets;
 
-use std::mem::{Discriminant, discriminant};
+use std::mem::discriminant;
 
+use super::Rank;
 use crate::analysis::explain::recap::{KeyMoment, Recap};
 use engine::base::{Dur, Id as _, Lang, SimTime, tr};
 use engine::trace::text::{Topic, headline_in};
@@ -16,8 +17,6 @@ use engine::world::probe::stances::Role;
 use links::describe_links;
 use targets::target_names;
 
-pub(crate) use targets::{host_names, with_places};
-
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const MAX_LINE_CHARS: usize = 120;
 /// Longer replies are left to `-v`.
@@ -27,55 +26,24 @@ const PROMPT_EXIT: Dur = Dur::secs(1);
 
 /// A fault, a repair or a command.
 #[derive(Clone, Debug)]
-pub(crate) struct Operation {
+pub(super) struct Operation {
     pub at: SimTime,
     pub text: String,
-    pub hosts: Vec<HostId>,
-    pub kind: OperationKind,
+    /// Empty for an operation on the network or on files, and for redis-cli.
+    pub nodes: Vec<HostId>,
+    pub rank: Rank,
 }
 
-/// Operations of the same kind can form a series.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum OperationKind {
-    Process(ProcessOperation),
-    Move,
-    Upgrade {
-        release: String,
-    },
-    Fact(Discriminant<Fact>),
-    Delay,
-    EndOfDelay,
-    /// The start or end of redis-cli, or the copying of a file. Only identical ones form a series.
-    Tool(String),
+/// Something that happens to one node.
+struct NodeEvent {
+    at: SimTime,
+    node: HostId,
+    kind: NodeEventKind,
+    rank: Rank,
 }
 
-impl OperationKind {
-    pub fn is_command(&self) -> bool {
-        matches!(
-            self,
-            OperationKind::Process(ProcessOperation::Command { .. }) | OperationKind::Tool(_)
-        )
-    }
-
-    /// Says what happens to the hosts of a series: "lose power". `None` if no phrase fits them all.
-    pub fn series_predicate(&self) -> Option<String> {
-        match self {
-            OperationKind::Process(operation) => Some(operation.predicate(VerbNumber::Plural)),
-            OperationKind::Move => Some(tr!("get new addresses", "更换地址")),
-            OperationKind::Upgrade { release } => {
-                Some(tr!("switch to {release}", "换成 {release} 版本"))
-            }
-            OperationKind::Fact(_)
-            | OperationKind::Delay
-            | OperationKind::EndOfDelay
-            | OperationKind::Tool(_) => None,
-        }
-    }
-}
-
-/// An operation whose line consists of the names of processes and a predicate.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ProcessOperation {
+#[derive(PartialEq, Eq)]
+enum NodeEventKind {
     Kill,
     Shutdown,
     Start,
@@ -84,66 +52,55 @@ pub(crate) enum ProcessOperation {
     Resume,
     /// A SIGTERM after which the process does not exit at once.
     Terminate,
-    Command {
-        command: String,
-        reply: Option<String>,
-    },
+    /// Any other event, as a predicate in the singular.
+    Other(String),
 }
 
-#[derive(Clone, Copy)]
-enum VerbNumber {
-    Singular,
-    Plural,
-}
-
-impl ProcessOperation {
-    fn sentence_about(&self, name: &str) -> String {
-        let predicate = self.predicate(VerbNumber::Singular);
-        // Unlike `format!`, this drops the space between two Chinese characters.
-        tr!("{name} {predicate}", "{name} {predicate}")
-    }
-
-    fn predicate(&self, number: VerbNumber) -> String {
-        use VerbNumber::{Plural, Singular};
-        match (self, number) {
-            (Self::Kill, Singular) => tr!("is killed", "被杀死"),
-            (Self::Kill, Plural) => tr!("are killed", "被杀死"),
-            (Self::Shutdown, Singular) => tr!("shuts down", "关闭"),
-            (Self::Shutdown, Plural) => tr!("shut down", "关闭"),
-            (Self::Start, Singular) => tr!("starts", "启动"),
-            (Self::Start, Plural) => tr!("start", "启动"),
-            (Self::Crash, Singular) => tr!("loses power", "断电"),
-            (Self::Crash, Plural) => tr!("lose power", "断电"),
-            (Self::Pause, Singular) => tr!("is paused", "被暂停"),
-            (Self::Pause, Plural) => tr!("are paused", "被暂停"),
-            (Self::Resume, Singular) => tr!("resumes", "继续运行"),
-            (Self::Resume, Plural) => tr!("resume", "继续运行"),
-            (Self::Terminate, Singular) => tr!("is sent SIGTERM", "收到 SIGTERM"),
-            (Self::Terminate, Plural) => tr!("are sent SIGTERM", "收到 SIGTERM"),
-            (Self::Command { command, reply: Some(reply) }, Singular) => {
-                tr!("answers `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
-            }
-            (Self::Command { command, reply: Some(reply) }, Plural) => {
-                tr!("answer `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
-            }
-            (Self::Command { command, reply: None }, Singular) => {
-                tr!("receives `{command}`", "收到 `{command}`")
-            }
-            (Self::Command { command, reply: None }, Plural) => {
-                tr!("receive `{command}`", "收到 `{command}`")
-            }
+impl NodeEventKind {
+    fn sentence(&self, names: &str, is_plural: bool) -> String {
+        let is = if is_plural { "are" } else { "is" };
+        let s = if is_plural { "" } else { "s" };
+        match self {
+            Self::Kill => tr!("{names} {is} killed", "{names} 被杀死"),
+            Self::Shutdown => tr!("{names} shut{s} down", "{names} 关闭"),
+            Self::Start => tr!("{names} start{s}", "{names} 启动"),
+            Self::Crash => tr!("{names} lose{s} power", "{names} 断电"),
+            Self::Pause => tr!("{names} {is} paused", "{names} 被暂停"),
+            Self::Resume => tr!("{names} resume{s}", "{names} 继续运行"),
+            Self::Terminate => tr!("{names} {is} sent SIGTERM", "{names} 收到 SIGTERM"),
+            Self::Other(what) if is_plural => tr!("each of {names} {what}", "{names} 都{what}"),
+            Self::Other(what) => tr!("{names} {what}", "{names} {what}"),
         }
     }
 }
 
 /// Returns all faults, repairs and commands in chronological order.
-pub(crate) fn operations(w: &World, events: &[Event]) -> Vec<Operation> {
-    let mut all = slow_shutdowns(w, events);
+pub(super) fn operations(w: &World, events: &[Event]) -> Vec<Operation> {
+    let mut all = describe_node_events(w, slow_shutdowns(w, events));
     all.extend(fault_operations(w, events));
     all.extend(delay_operations(w));
     all.extend(commands(w, events));
     all.sort_by_key(|operation| operation.at);
     all
+}
+
+/// Describes the events. Those of one kind at the very same instant share a line.
+fn describe_node_events(w: &World, events: Vec<NodeEvent>) -> Vec<Operation> {
+    let mut groups: Vec<(NodeEvent, Vec<HostId>)> = Vec::new();
+    for event in events {
+        let node = event.node;
+        let mut simultaneous = groups.iter_mut().rev().take_while(|(it, _)| it.at == event.at);
+        match simultaneous.find(|(first, _)| first.kind == event.kind) {
+            Some((_, nodes)) if !nodes.contains(&node) => nodes.push(node),
+            _ => groups.push((event, vec![node])),
+        }
+    }
+    let mut operations = Vec::new();
+    for (NodeEvent { at, kind, rank, .. }, nodes) in groups {
+        let text = kind.sentence(&target_names(w, at, &nodes), nodes.len() > 1);
+        operations.push(Operation { at, text, nodes, rank });
+    }
+    operations
 }
 
 fn key_moment(operation: Operation) -> KeyMoment {
@@ -164,7 +121,7 @@ pub(crate) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
     Some(KeyMoment { at, text })
 }
 
-/// Describes the faults and repairs among the events. Similar ones at one time share a line.
+/// Describes the faults and repairs among the events.
 pub(crate) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     fault_operations(w, events).into_iter().map(key_moment).collect()
 }
@@ -179,9 +136,18 @@ fn fault_operations(w: &World, events: &[Event]) -> Vec<Operation> {
             faults.remove(index);
         }
     }
+    let is_of_link = |e: &&Event| matches!(e.fact, Fact::LinkCut { .. } | Fact::LinkHealed { .. });
+    let (of_links, of_nodes): (Vec<_>, Vec<_>) = faults.into_iter().partition(is_of_link);
+    let of_nodes = of_nodes.into_iter().map(|event| node_event(w, event)).collect();
+    let mut operations = describe_node_events(w, of_nodes);
     let is_alike =
         |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
-    faults.chunk_by(is_alike).map(|group| describe_fault(w, group)).collect()
+    for group in of_links.chunk_by(is_alike) {
+        let Event { at, fact, .. } = group[0];
+        let text = describe_links(w, group);
+        operations.push(Operation { at: *at, text, nodes: Vec::new(), rank: rank_of(fact) });
+    }
+    operations
 }
 
 fn is_fault(w: &World, event: &Event) -> bool {
@@ -195,45 +161,33 @@ fn is_fault(w: &World, event: &Event) -> bool {
     }
 }
 
-fn describe_fault(w: &World, group: &[&Event]) -> Operation {
-    let first = group[0];
-    let hosts = Vec::from_iter(group.iter().map(|e| e.host));
-    let kind = kind_of_fault(group);
-    let text = if let OperationKind::Process(operation) = &kind {
-        let names = target_names(w, first.at, &hosts);
-        let number = if hosts.len() == 1 { VerbNumber::Singular } else { VerbNumber::Plural };
-        format!("{names} {}", operation.predicate(number))
-    } else if matches!(first.fact, Fact::LinkCut { .. } | Fact::LinkHealed { .. }) {
-        describe_links(w, group)
-    } else if hosts.len() == 1 {
-        let name = target_names(w, first.at, &hosts);
-        format!("{name} {}", headline_in(&first.fact, &w.names, Lang::current()))
-    } else {
-        let others = target_names(w, first.at, &hosts[1..]);
-        tr!("{}; likewise {others}", "{}；{others} 也类似", sentence(w, first))
+fn node_event(w: &World, event: &Event) -> NodeEvent {
+    let kind = match &event.fact {
+        Fact::Killed => NodeEventKind::Kill,
+        Fact::Started { .. } => NodeEventKind::Start,
+        Fact::Exited { code: 0 } => NodeEventKind::Shutdown,
+        Fact::Crashed => NodeEventKind::Crash,
+        Fact::Paused => NodeEventKind::Pause,
+        Fact::Resumed => NodeEventKind::Resume,
+        fact => NodeEventKind::Other(headline_in(fact, &w.names, Lang::current())),
     };
-    Operation { at: first.at, text, hosts, kind }
+    NodeEvent { at: event.at, node: event.host, kind, rank: rank_of(&event.fact) }
 }
 
-fn kind_of_fault(group: &[&Event]) -> OperationKind {
-    match &group[0].fact {
-        Fact::Killed => OperationKind::Process(ProcessOperation::Kill),
-        Fact::Started { .. } => OperationKind::Process(ProcessOperation::Start),
-        Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
-            OperationKind::Process(ProcessOperation::Shutdown)
+fn rank_of(fact: &Fact) -> Rank {
+    match fact {
+        Fact::Started { .. } | Fact::Resumed | Fact::LinkHealed { .. } => Rank::Repair,
+        Fact::DiskFreed | Fact::DiskSlowed { by: Dur::ZERO } | Fact::ErrorUnset { .. } => {
+            Rank::Repair
         }
-        Fact::Crashed => OperationKind::Process(ProcessOperation::Crash),
-        Fact::Paused => OperationKind::Process(ProcessOperation::Pause),
-        Fact::Resumed => OperationKind::Process(ProcessOperation::Resume),
-        Fact::Moved { .. } => OperationKind::Move,
-        Fact::Upgraded { release } => OperationKind::Upgrade { release: release.to_string() },
-        fact => OperationKind::Fact(discriminant(fact)),
+        Fact::AofTailLost { .. } | Fact::DebugLog { .. } => Rank::Effect,
+        _ => Rank::Fault,
     }
 }
 
 /// Describes each SIGTERM after which the process goes on for a while, or never exits.
-fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
-    let mut operations = Vec::new();
+fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<NodeEvent> {
+    let mut signals = Vec::new();
     for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
         let Action::Terminate { node } = &step.action else { continue };
         let Some(host) = w.host(node) else { continue };
@@ -245,12 +199,14 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
         if soon.any(|e| e.host == host && matches!(e.fact, Fact::Exited { .. })) {
             continue;
         }
-        let name = target_names(w, at, &[host]);
-        let text = ProcessOperation::Terminate.sentence_about(&name);
-        let kind = OperationKind::Process(ProcessOperation::Terminate);
-        operations.push(Operation { at, text, hosts: vec![host], kind });
+        signals.push(NodeEvent {
+            at,
+            node: host,
+            kind: NodeEventKind::Terminate,
+            rank: Rank::Fault,
+        });
     }
-    operations
+    signals
 }
 
 /// Describes the delays that have been set so far. The trace has no events for them.
@@ -264,32 +220,33 @@ fn delay_operations(w: &World) -> Vec<Operation> {
         let Action::Slow { from, extra, .. } = &step.action else { continue };
         let hosts = Vec::from_iter(from.iter().filter_map(|name| w.host(name)));
         let names = target_names(w, at, &hosts);
-        let (kind, text) = if *extra == Dur::ZERO {
+        let (rank, text) = if *extra == Dur::ZERO {
             let text = tr!("a delay on links of {names} ends", "{names} 的链路延迟结束");
-            (OperationKind::EndOfDelay, text)
+            (Rank::Repair, text)
         } else {
             let extra = extra.readable();
             let text =
                 tr!("links of {names} get a delay of {extra}", "{names} 的链路增加 {extra} 的延迟");
-            (OperationKind::Delay, text)
+            (Rank::Fault, text)
         };
-        operations.push(Operation { at, text, hosts, kind });
+        operations.push(Operation { at, text, nodes: Vec::new(), rank });
     }
     operations
 }
 
 /// Describes what the operator types, and how redis-cli ends.
 fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
-    let mut operations = Vec::new();
-    for event in events {
-        if let Fact::Command { text, reply } = &event.fact {
-            operations.push(describe_command(w, event, text, reply));
-        } else if let Some(text) = describe_tool(w, &event.fact) {
-            let kind = OperationKind::Tool(text.clone());
-            operations.push(Operation { at: event.at, text, hosts: vec![event.host], kind });
+    let mut commands = Vec::new();
+    let mut tools = Vec::new();
+    for &Event { at, host: node, ref fact, .. } in events {
+        if let Fact::Command { text, reply } = fact {
+            let kind = NodeEventKind::Other(describe_command(w, text, reply));
+            commands.push(NodeEvent { at, node, kind, rank: Rank::Command });
+        } else if let Some(text) = describe_tool(w, fact) {
+            tools.push(Operation { at, text, nodes: Vec::new(), rank: Rank::Command });
         }
     }
-    operations
+    [describe_node_events(w, commands), tools].concat()
 }
 
 fn describe_tool(w: &World, fact: &Fact) -> Option<String> {
@@ -306,14 +263,14 @@ fn describe_tool(w: &World, fact: &Fact) -> Option<String> {
     })
 }
 
-fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Operation {
-    let name = w.names.host_name(event.host);
+fn describe_command(w: &World, command: &str, reply: &str) -> String {
     let command = shorten_command(w, command);
-    let reply = short_reply(reply).map(String::from);
-    let operation = ProcessOperation::Command { command, reply };
-    let text = operation.sentence_about(name);
-    let kind = OperationKind::Process(operation);
-    Operation { at: event.at, text, hosts: vec![event.host], kind }
+    match short_reply(reply) {
+        Some(reply) => {
+            tr!("answers `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
+        }
+        None => tr!("receives `{command}`", "收到 `{command}`"),
+    }
 }
 
 /// Returns a short reply or the code of an error. A plain OK is not worth mentioning.
@@ -338,12 +295,4 @@ fn shorten_command(w: &World, command: &str) -> String {
         Some((end, _)) => format!("{}...", &command[..end]),
         None => command,
     }
-}
-
-fn sentence(w: &World, event: &Event) -> String {
-    format!(
-        "{} {}",
-        w.names.host_name(event.host),
-        headline_in(&event.fact, &w.names, Lang::current())
-    )
 }

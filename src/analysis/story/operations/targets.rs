@@ -2,37 +2,24 @@
 
 use std::collections::BTreeSet;
 
+use crate::analysis::explain::outage::names;
 use crate::support::report::abbreviated_names;
 use engine::base::{SimTime, tr};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::routine::{Group, Selector};
 
-pub(crate) fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
-    abbreviated_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
-}
-
 /// Names the hosts of a fault, with their place if a selector such as `any zone` chose it.
 pub(super) fn target_names(w: &World, at: SimTime, hosts: &[HostId]) -> String {
-    with_places(w, host_names(w, hosts.iter().copied()), [(at, hosts)])
-}
-
-/// Appends the places that selectors chose for these faults, each given by its time and hosts.
-pub(crate) fn with_places<'a>(
-    w: &World,
-    names: String,
-    faults: impl IntoIterator<Item = (SimTime, &'a [HostId])>,
-) -> String {
+    let names = names(w, hosts);
+    let Some(group) = chosen_group(w, at, hosts) else { return names };
     let mut places = BTreeSet::new();
-    for (at, hosts) in faults {
-        let Some(group) = chosen_group(w, at, hosts) else { continue };
-        for name in hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place)) {
-            places.insert(match group {
-                Group::Zone => tr!("zone {name}", "可用区 {name}"),
-                Group::Rack => tr!("rack {name}", "机架 {name}"),
-                _ => tr!("host {name}", "主机 {name}"),
-            });
-        }
+    for name in hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place)) {
+        places.insert(match group {
+            Group::Zone => tr!("zone {name}", "可用区 {name}"),
+            Group::Rack => tr!("rack {name}", "机架 {name}"),
+            _ => tr!("host {name}", "主机 {name}"),
+        });
     }
     if places.is_empty() {
         return names;
