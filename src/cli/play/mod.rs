@@ -73,37 +73,25 @@ struct PlayerOptions {
     lang: Option<Lang>,
     #[arg(from_global)]
     palette: Option<Palette>,
-    #[arg(long, value_name = "OUT.svg", hide_short_help = true, help = tr!(
+    #[arg(long, value_name = "OUT.svg", help = tr!(
         "Write the screen as an SVG picture instead, like `export --svg` (`-` for standard \
          output)",
         "改为把画面保存为 SVG 图片，同 `export --svg`（`-` 表示标准输出）"
     ))]
     picture: Option<PathBuf>,
-    #[arg(
-        long,
-        value_name = "TIME",
-        requires = "picture",
-        allow_hyphen_values = true,
-        hide_short_help = true
-    )]
+    #[arg(long, value_name = "TIME", requires = "picture", allow_hyphen_values = true)]
     #[arg(help = tr!(
         "Time to capture since the deployment formed, in seconds or with a unit (250ms)",
         "截图的时刻，从部署组建完成算起，以秒为单位或自带单位（250ms）"
     ))]
     at: Option<String>,
-    #[arg(
-        long,
-        value_name = "COLUMNSxROWS",
-        requires = "picture",
-        default_value = "120x36",
-        hide_short_help = true
-    )]
+    #[arg(long, value_name = "COLUMNSxROWS", requires = "picture", default_value = "120x36")]
     #[arg(help = tr!(
         "Size of the picture in cells",
         "图片的列数和行数"
     ))]
     size: String,
-    #[arg(long, requires = "picture", default_value = "", hide_short_help = true, help = tr!(
+    #[arg(long, requires = "picture", default_value = "", help = tr!(
         "Keys to press before the picture is drawn",
         "截图之前按下的键"
     ))]

@@ -51,8 +51,8 @@ struct Score<'a> {
     worst: Option<f64>,
     /// Whether some of them only have a lower bound, which `typical` and `worst` then use.
     has_lower_bounds: bool,
-    /// Against the first variant: `better`, `worse`, `same` or `cannot_tell`. For a metric that does
-    /// not rank the variants, `lower` and `higher` replace the first two.
+    /// Against the first variant: `better`, `worse`, `same` or `cannot_tell`. For a metric that
+    /// does not rank the variants, `lower` and `higher` replace the first two.
     verdict: Option<&'static str>,
     /// With `cannot_tell`, the number of trials that would tell, unless only longer ones would.
     trials_to_tell: Option<usize>,

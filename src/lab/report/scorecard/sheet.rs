@@ -120,6 +120,10 @@ pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
         (Metric::Stranded(client), _) => {
             tr!("{client} stays stuck", "{client} 一直卡住")
         }
+        // A review has little room beside the names of the faults.
+        (Metric::Unprotected | Metric::AnyUnprotected, _) if row.fault.is_some() => {
+            tr!("cannot fail over", "无法故障转移")
+        }
         (Metric::AnyUnprotected, _) => tr!("a master cannot fail over", "有主节点无法故障转移"),
         (Metric::NoNewClients, _) => tr!("new clients fail", "新客户端连不上"),
         (Metric::DataWiped, _) => tr!("data wiped", "数据被清空"),
@@ -254,11 +258,6 @@ fn parts(study: &Study<'_>, harm: &Metric) -> Vec<(String, Metric)> {
     if *harm == Metric::Lost && study.clients().len() > 1 {
         parts.extend(study.clients().into_iter().map(|it| (it.clone(), Metric::LostOf(it))));
         parts.retain(|(_, it)| study.count(0, it) > 0 && study.sample(0, it).is_exact());
-    }
-    if *harm == Metric::Gap && study.clients().len() > 1 {
-        let mut stuck = study.clients();
-        stuck.retain(|client| study.count(0, &Metric::Stuck(client.clone())) > 0);
-        parts.extend(stuck.into_iter().map(|it| (it.clone(), Metric::GapOf(it))));
     }
     if matches!(harm, Metric::Downtime | Metric::FirstFailover) {
         let name = |phase: Phase| phase.name().to_string();
