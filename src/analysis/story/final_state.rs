@@ -68,6 +68,7 @@ pub(super) fn server_facts(
     }
     facts.extend(network_facts(w));
     facts.extend(replica_facts(w, diagnosis));
+    facts.extend(master_facts(w, diagnosis));
     facts
 }
 
@@ -90,7 +91,6 @@ fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
     let mut absent_masters = BTreeSet::new();
     let mut syncing = Vec::new();
     let mut detached = Vec::new();
-    let mut protected = BTreeSet::new();
     for &node in diagnosis.members.iter().filter(|&&node| w.hosts[node].is_active()) {
         match w.followed_by(node) {
             Some(master) if !w.hosts[master].is_active() => {
@@ -99,20 +99,9 @@ fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
             }
             _ if is_syncing(w, node) => syncing.push(node),
             _ if out_of_sync.contains(&node) => detached.push(node),
-            Some(master) if !w.is_cut_between(node, master) => {
-                protected.insert(master);
-            }
             _ => {}
         }
     }
-    let service = &diagnosis.service;
-    let mut alone = BTreeSet::from_iter(service.causes.iter().map(|cause| cause.master));
-    alone.extend(&service.writers);
-    alone.retain(|master| {
-        let is_master = w.server(*master).is_some_and(|server| server.is_master());
-        let is_in_charge = w.hosts[*master].is_active() && !service.cut_off_rivals.contains(master);
-        is_master && is_in_charge && !protected.contains(master)
-    });
 
     let mut facts = Vec::new();
     if !orphans.is_empty() {
@@ -130,6 +119,41 @@ fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
         let are = if detached.len() == 1 { "is" } else { "are" };
         let detached = names(w, &detached);
         facts.push(tr!("{detached} {are} not in sync", "{detached} 没有保持同步"));
+    }
+    facts
+}
+
+fn master_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
+    let service = &diagnosis.service;
+    let out_of_sync = diagnosis.nodes(ProblemKind::OutOfSync);
+    let mut replaced = Vec::new();
+    let mut alone = Vec::new();
+    for &node in diagnosis.members.iter().filter(|&&node| w.hosts[node].is_active()) {
+        let is_master = w.server(node).is_some_and(|server| server.is_master())
+            && w.claimed(node).is_none_or(|slots| !slots.is_empty());
+        if !is_master || service.cut_off_rivals.contains(&node) {
+            continue;
+        }
+        let is_in_sync = |replica: &HostId| {
+            w.hosts[*replica].is_active()
+                && !out_of_sync.contains(replica)
+                && !w.is_cut_between(*replica, node)
+        };
+        if w.is_cluster() && !service.writers.contains(&node) && service.reason_of(node).is_none() {
+            replaced.push(node);
+        } else if !w.followers(node).iter().any(is_in_sync) {
+            alone.push(node);
+        }
+    }
+
+    let mut facts = Vec::new();
+    if !replaced.is_empty() {
+        let claim = if replaced.len() == 1 { "claims" } else { "claim" };
+        let replaced = names(w, &replaced);
+        facts.push(tr!(
+            "{replaced} still {claim} slots that were taken over",
+            "{replaced} 仍声称拥有已被接管的槽"
+        ));
     }
     if !alone.is_empty() {
         let have = if alone.len() == 1 { "has" } else { "have" };

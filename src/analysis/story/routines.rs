@@ -25,7 +25,7 @@ pub(super) fn routine_of(w: &World, operation: &Operation) -> Option<usize> {
 }
 
 /// Returns the latest fault or command on a node. Without a node, it must begin or end at `at`.
-fn origin(w: &World, at: SimTime, node: Option<HostId>) -> Option<&Entry> {
+pub(super) fn origin(w: &World, at: SimTime, node: Option<HostId>) -> Option<&Entry> {
     let entries = &w.journal.entries;
     let earlier = &entries[..entries.partition_point(|entry| entry.from <= at)];
     earlier

@@ -28,17 +28,22 @@ const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_CHART: usize = 6;
 /// Faults and commands get this many lines even if the report then needs more than one screen.
 const MAX_FAULT_LINES: usize = 14;
-/// A report that is still longer than this keeps fewer of them.
+/// A report that is still longer than this keeps fewer of them. Below the minimum, it first drops
+/// the table of outages and the sentences about replication.
 const MAX_LINES: usize = 30;
+const MIN_FAULT_LINES: usize = 6;
 /// The number of reasons why a deployment does not form, without `-v`.
 const MAX_CONDITIONS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
 const MAX_FAILOVERS: usize = 20;
 
+/// The parts of a short report.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum RequestChart {
-    Shown,
-    Omitted,
+enum Layout {
+    WithChart,
+    WithoutChart,
+    /// Without the table of outages and the sentences about replication, too.
+    Minimal,
 }
 
 /// What the last line of a report suggests.
@@ -99,11 +104,11 @@ impl RunReport<'_> {
     /// Returns the longest report that fits on one screen. The story is shortened somewhat before
     /// the chart of requests is dropped.
     fn one_screen_report(&self, story: &RunStory) -> Option<Report> {
-        for (chart, fewest) in
-            [(RequestChart::Shown, MOMENTS_BESIDE_CHART), (RequestChart::Omitted, MIN_MOMENTS)]
+        for (layout, fewest) in
+            [(Layout::WithChart, MOMENTS_BESIDE_CHART), (Layout::WithoutChart, MIN_MOMENTS)]
         {
             for moments in (fewest..=MAX_MOMENTS).rev() {
-                let report = self.short_report(story.table(moments, MAX_FAULT_LINES), chart);
+                let report = self.short_report(story.table(moments, MAX_FAULT_LINES), layout);
                 if report.fits_screen() {
                     return Some(report);
                 }
@@ -115,30 +120,34 @@ impl RunReport<'_> {
     /// Aims for [`MAX_LINES`], at the cost of faults if necessary.
     fn overlong_report(&self, story: &RunStory) -> Report {
         let table = story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES);
-        let mut report = self.short_report(table, RequestChart::Shown);
-        for faults in (1..=MAX_FAULT_LINES).rev() {
-            if report.height() <= MAX_LINES {
-                break;
+        let mut report = self.short_report(table, Layout::WithChart);
+        for (layout, fewest) in [(Layout::WithoutChart, MIN_FAULT_LINES), (Layout::Minimal, 1)] {
+            for faults in (fewest..=MAX_FAULT_LINES).rev() {
+                if report.height() <= MAX_LINES {
+                    return report;
+                }
+                report = self.short_report(story.table(MIN_MOMENTS, faults), layout);
             }
-            report = self.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
         }
         report
     }
 
-    fn short_report(&self, story: Table, chart: RequestChart) -> Report {
+    fn short_report(&self, story: Table, layout: Layout) -> Report {
         let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
             add_conditions(&mut report, conditions);
         }
         report.table(story);
-        if self.needs_table_of_outages() {
+        if layout != Layout::Minimal && self.needs_table_of_outages() {
             outages::add_table(&mut report, self.world, &self.summary);
         }
-        if chart == RequestChart::Shown {
+        if layout == Layout::WithChart {
             self.add_requests(&mut report);
         }
         self.writes.add_clients(&mut report);
-        self.add_replication(&mut report);
+        if layout != Layout::Minimal {
+            self.add_replication(&mut report);
+        }
         outages::add_clients(&mut report, self.world, &self.summary);
         causes::add_losses(&mut report, self.world, &self.summary);
         self.ending.add_state(&mut report, &self.summary.lost);

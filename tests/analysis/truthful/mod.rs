@@ -6,6 +6,7 @@
 #![allow(clippy::disallowed_types)] // the JSON has floats
 
 mod claims;
+mod ending;
 mod outages;
 
 use std::path::Path;

@@ -6,6 +6,7 @@ mod targets;
 use std::mem::discriminant;
 
 use super::Rank;
+use super::routines::origin;
 use crate::analysis::explain::recap::{KeyMoment, Recap};
 use engine::base::{Dur, Id as _, Lang, SimTime, tr};
 use engine::trace::text::{Topic, headline_in};
@@ -162,8 +163,14 @@ fn is_fault(w: &World, event: &Event) -> bool {
 }
 
 fn node_event(w: &World, event: &Event) -> NodeEvent {
+    let fault = origin(w, event.at, Some(event.host));
+    let has_empty_disk = matches!(event.fact, Fact::Started { .. })
+        && fault.is_some_and(|fault| fault.kind == FaultKind::EmptyDisk);
     let kind = match &event.fact {
         Fact::Killed => NodeEventKind::Kill,
+        _ if has_empty_disk => {
+            NodeEventKind::Other(tr!("starts with an empty disk", "以空磁盘启动"))
+        }
         Fact::Started { .. } => NodeEventKind::Start,
         Fact::Exited { code: 0 } => NodeEventKind::Shutdown,
         Fact::Crashed => NodeEventKind::Crash,
@@ -171,7 +178,8 @@ fn node_event(w: &World, event: &Event) -> NodeEvent {
         Fact::Resumed => NodeEventKind::Resume,
         fact => NodeEventKind::Other(headline_in(fact, &w.names, Lang::current())),
     };
-    NodeEvent { at: event.at, node: event.host, kind, rank: rank_of(&event.fact) }
+    let rank = if has_empty_disk { Rank::Fault } else { rank_of(&event.fact) };
+    NodeEvent { at: event.at, node: event.host, kind, rank }
 }
 
 fn rank_of(fact: &Fact) -> Rank {
