@@ -89,7 +89,7 @@ fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
 }
 
 /// Says how many slots were down for the longest time, and the most that were, or else the next
-/// most common number.
+/// most common number. Similar numbers are left out.
 fn extent(outage: &Outage) -> String {
     let number =
         |slots| if slots == SLOTS { tr!("all", "全部") } else { grouped(u64::from(slots)) };
@@ -97,7 +97,7 @@ fn extent(outage: &Outage) -> String {
         Vec::from_iter(outage.time_by_slots.iter().map(|(&slots, &time)| (slots, time)));
     times.sort_by_key(|&(_, time)| Reverse(time));
     let (usual, _) = times.remove(0);
-    times.retain(|&(_, time)| time >= MIN_OUTAGE);
+    times.retain(|&(slots, time)| time >= MIN_OUTAGE && slots.abs_diff(usual) > usual / 10);
     let most = times.iter().filter(|&&(slots, _)| slots > usual).max();
     let common = times.first().filter(|&&(_, time)| time * 10 >= outage.span.length());
     let usual = number(usual);

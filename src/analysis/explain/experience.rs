@@ -264,7 +264,13 @@ impl Experience {
         let count = self.syncs.count(Some(cause));
         let syncs = counted(count, "full synchronisation", "次全量同步");
         let why = cause.clause();
-        (count > 0).then(|| tr!("{syncs} began because {why}.", "进行 {syncs}的原因：{why}。"))
+        match count {
+            0 => None,
+            1 if self.syncs.full() == 1 => {
+                Some(tr!("A full sync was needed because {why}.", "进行全量同步的原因：{why}。"))
+            }
+            _ => Some(tr!("{syncs} began because {why}.", "{syncs}的原因：{why}。")),
+        }
     }
 
     fn lag_sentence(&self) -> Option<String> {

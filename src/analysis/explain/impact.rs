@@ -1,12 +1,10 @@
 //! The sentences about what clients have suffered: outages, stalls, second masters and being stuck.
 
-use std::collections::BTreeSet;
-
 use super::outage::names;
 use engine::base::{Dur, tr};
-use engine::check::ledger::{LossCourse, LossGroup, longest_gaps};
+use engine::check::ledger::longest_gaps;
 use engine::redis::tools::clients::{LibraryRules, history::Setback};
-use engine::service::{Account, MIN_OUTAGE, StuckClient};
+use engine::service::{Account, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
 
@@ -41,45 +39,6 @@ pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
             "fork 让写入停顿了 {count} 次，最长 {longest}。"
         ),
     })
-}
-
-/// Says for how long a second master took writes that were lost. `None` if none did.
-pub(crate) fn second_master_sentence(
-    w: &World,
-    account: &Account,
-    losses: &[LossGroup],
-) -> Option<String> {
-    let (masters, total) = second_masters(account, losses);
-    if masters.is_empty() {
-        return None;
-    }
-    let masters = names(w, &masters);
-    let total = total.readable();
-    Some(tr!(
-        "{masters} took writes as a second master for {total}.",
-        "{masters} 作为第二个主节点接受写入 {total}。"
-    ))
-}
-
-/// Returns the masters that took lost writes beside another master, and for how long in all.
-fn second_masters(account: &Account, losses: &[LossGroup]) -> (BTreeSet<HostId>, Dur) {
-    let mut masters = BTreeSet::new();
-    let mut total = Dur::ZERO;
-    for time in account.splits() {
-        let mut longest = Dur::ZERO;
-        for loss in losses.iter().map(|lost| lost.loss) {
-            let length = time.span.overlap(loss.at, loss.last_ack).min(time.in_reach);
-            if let LossCourse::Stray { master, .. } = loss.course
-                && time.masters.contains(&master)
-                && length >= MIN_OUTAGE
-            {
-                masters.insert(master);
-                longest = longest.max(length);
-            }
-        }
-        total += longest;
-    }
-    (masters, total)
 }
 
 /// Says for how long clients could have written to two masters, for runs whose writes are not
@@ -170,7 +129,7 @@ pub(crate) fn describe_setback(setback: Setback) -> String {
         Setback::Unconfirmed => {
             tr!("too few replicas confirmed the writes", "确认写入的从节点不够")
         }
-        Setback::Waited => tr!("mostly no replies", "大多是等不到回复"),
+        Setback::Waited => tr!("mostly waiting for replies", "大多是等不到回复"),
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
         }

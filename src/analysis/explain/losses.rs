@@ -89,15 +89,23 @@ pub(crate) fn ack_period(w: &World, lost: &LossGroup) -> String {
     if first == last { first } else { tr!("{first} to {last}", "{first} 至 {last}") }
 }
 
-/// Returns the event that lost the writes, and the synchronisation that overwrote their last copy.
-/// The first has no time if the loss was only noticed later.
+/// Returns the event that lost the writes, and what became of their last copy. An event has no time
+/// if the loss was only noticed later.
 pub(crate) fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String)> {
+    let sync = removal(w, loss).filter(|removal| removal.is_by_sync);
+    let copy = match (sync, loss.copy_on.map(|node| w.names.host_name(node))) {
+        (Some(_), Some(node)) => {
+            Some(tr!("a full sync erased the copy on {node}", "全量同步清除了 {node} 上的副本"))
+        }
+        (Some(sync), None) => {
+            let node = w.names.host_name(sync.node);
+            Some(tr!("a full sync overwrote {node}", "全量同步覆盖了 {node} 的数据"))
+        }
+        (None, Some(node)) => Some(tr!("{node} still had a copy then", "当时 {node} 上还有副本")),
+        (None, None) => None,
+    };
     let mut events = vec![(time_of_loss(w, loss), describe_loss(w, loss))];
-    if let Some(Removal { node, at, is_by_sync: true }) = removal(w, loss) {
-        let node = w.names.host_name(node);
-        let text = tr!("a full synchronisation overwrote {node}", "全量同步覆盖了 {node} 的数据");
-        events.push((Some(at), text));
-    }
+    events.extend(copy.map(|text| (sync.map(|sync| sync.at), text)));
     events
 }
 
@@ -116,17 +124,11 @@ fn time_of_loss(w: &World, loss: Loss) -> Option<SimTime> {
 fn describe_loss(w: &World, loss: Loss) -> String {
     let name = |node| w.names.host_name(node);
     match loss.course {
+        LossCourse::Unreplicated { successor, .. } if loss.cause == Cause::PromotedWithoutData => {
+            tr!("{} took over before it had synced", "{} 还没同步就接替了", name(successor))
+        }
         LossCourse::Unreplicated { successor, .. } => {
-            let new = name(successor);
-            let takeover = if loss.cause == Cause::PromotedWithoutData {
-                tr!("{new} took over before it had synced", "{new} 还没同步就接替了")
-            } else {
-                tr!("{new} took over without them", "{new} 没有这些写入就接替了")
-            };
-            match loss.copy_on.map(name) {
-                Some(other) => tr!("{takeover} ({other} had them)", "{takeover}（{other} 上有）"),
-                None => takeover,
-            }
+            tr!("{} took over without them", "{} 没有这些写入就接替了", name(successor))
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
             tr!("{} had already replaced {}", "{} 已经接替了 {}", name(owner), name(master))

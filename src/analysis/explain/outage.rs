@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
-    describe_setback, outages_sentence, second_master_sentence, split_sentence, stalls_sentence,
-    stuck_sentence, why_on_replica, why_stuck,
+    describe_setback, outages_sentence, split_sentence, stalls_sentence, stuck_sentence,
+    why_on_replica, why_stuck,
 };
 use super::recap::{KeyMoment, Recap};
 use crate::support::report::{abbreviated_names, counted};

@@ -17,7 +17,7 @@ use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::fates::MasterFates;
 use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
-use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
+use super::outage::{outages_sentence, split_sentence, stuck_sentence};
 use super::recap::Recap;
 use super::story::stops_process;
 use super::{forms_in_part, lost_masters, waits_for};
@@ -162,10 +162,9 @@ impl Summary {
         }
         sentences.extend(lost_data_sentence(w, &self.lost_data));
         sentences.extend(lost_sentence(self.lost_writes()));
-        sentences.extend(match &self.losses {
-            Some(losses) => second_master_sentence(w, &self.account, losses),
-            None => split_sentence(&self.account),
-        });
+        if self.losses.is_none() {
+            sentences.extend(split_sentence(&self.account));
+        }
         sentences.extend(outages);
         if self.account.outages.is_empty() && !self.failovers.is_empty() {
             sentences.push(tr!("There was no outage.", "服务没有中断。"));

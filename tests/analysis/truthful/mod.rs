@@ -7,6 +7,7 @@
 
 mod claims;
 mod ending;
+mod losses;
 mod outages;
 
 use std::path::Path;
