@@ -9,6 +9,8 @@ use crate::analysis::explain::summary::{Lost, Summary};
 use crate::support::report::{Report, Tone, abbreviated_names, counted};
 use engine::base::tr;
 use engine::check::{Book, Outcome};
+use engine::service::syncs::{SyncCause, Syncs};
+use engine::trace::HostId;
 use engine::world::World;
 
 /// The number of outages whose causes a report lists without `-v`.
@@ -56,12 +58,21 @@ impl<'a> Ending<'a> {
         self.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.problems.is_empty())
     }
 
-    /// Returns whether nothing is wrong except that replicas are still syncing.
+    /// Returns whether nothing is wrong except that replicas are still syncing. A sync that follows
+    /// a failed one does not count, because it may fail again.
     pub fn is_settling(&self) -> bool {
         let Some(Diagnosis { problems, .. }) = &self.diagnosis else { return false };
         let [problem] = &problems[..] else { return false };
+        let attempts = Syncs::of(self.world).attempts;
+        let is_first_try = |replica: HostId| {
+            let cause = attempts.iter().rfind(|it| it.replica == replica).and_then(|it| it.cause);
+            !matches!(
+                cause,
+                Some(SyncCause::OutputBuffer | SyncCause::Timeout | SyncCause::Interrupted)
+            )
+        };
         problem.kind == ProblemKind::OutOfSync
-            && problem.nodes.iter().all(|&replica| is_syncing(self.world, replica))
+            && problem.nodes.iter().all(|&node| is_syncing(self.world, node) && is_first_try(node))
     }
 
     /// Returns whether more is wrong than that nodes are down or cut off.

@@ -51,6 +51,7 @@ enum NodeEventKind {
     Crash,
     Pause,
     Resume,
+    Move,
     /// A SIGTERM after which the process does not exit at once.
     Terminate,
     /// Any other event, as a predicate in the singular.
@@ -68,6 +69,8 @@ impl NodeEventKind {
             Self::Crash => tr!("{names} lose{s} power", "{names} 断电"),
             Self::Pause => tr!("{names} {is} paused", "{names} 被暂停"),
             Self::Resume => tr!("{names} resume{s}", "{names} 继续运行"),
+            Self::Move if is_plural => tr!("{names} get new addresses", "{names} 更换地址"),
+            Self::Move => tr!("{names} gets a new address", "{names} 更换地址"),
             Self::Terminate => tr!("{names} {is} sent SIGTERM", "{names} 收到 SIGTERM"),
             Self::Other(what) if is_plural => tr!("each of {names} {what}", "{names} 都{what}"),
             Self::Other(what) => tr!("{names} {what}", "{names} {what}"),
@@ -176,6 +179,7 @@ fn node_event(w: &World, event: &Event) -> NodeEvent {
         Fact::Crashed => NodeEventKind::Crash,
         Fact::Paused => NodeEventKind::Pause,
         Fact::Resumed => NodeEventKind::Resume,
+        Fact::Moved { .. } => NodeEventKind::Move,
         fact => NodeEventKind::Other(headline_in(fact, &w.names, Lang::current())),
     };
     let rank = if has_empty_disk { Rank::Fault } else { rank_of(&event.fact) };
