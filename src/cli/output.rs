@@ -16,6 +16,8 @@ use crate::support::report::{
 };
 use engine::base::{Error, error, tr};
 
+/// The height to which the reports of `run` and `explain` are shortened.
+pub(super) const MAX_LINES: usize = 30;
 /// Reports are not fitted to fewer columns than this.
 const MIN_WIDTH: usize = 40;
 
@@ -56,7 +58,16 @@ pub(super) fn result_cell(ok: bool) -> Cell {
 /// # Errors
 /// Same as [`print`].
 pub(super) fn show(report: &Report) -> Result<(), Error> {
-    let mut text = report.render(screen(&io::stdout()));
+    show_rest(report, &Report::default())
+}
+
+/// Prints what has been added to a report since its beginning was `shown`.
+///
+/// # Errors
+/// Same as [`print`].
+pub(super) fn show_rest(report: &Report, shown: &Report) -> Result<(), Error> {
+    let screen = screen(&io::stdout());
+    let mut text = report.render(screen).split_off(shown.render(screen).len());
     if is_dumb_terminal() {
         text = ascii(&text);
     }

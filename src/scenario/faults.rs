@@ -32,12 +32,11 @@ pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
         error!("there is no standard fault `{name}`", "没有名为 `{name}` 的标准故障")
             .with_help(text!("the faults are {names}", "可用的故障有 {names}"))
     })?;
-    // These describe the steps. The new title also suits a sweep of faults.
+    // These describe the steps.
     if file.remove("step").is_some() {
         file.remove("breaks");
         file.remove("lesson");
-        let title = BTreeMap::from([("en", "A standard fault"), ("zh", "标准故障")]);
-        file.insert("title".into(), title.into());
+        file.insert("title".into(), title(fault));
     }
     if name == NO_FAULT {
         return Ok(());
@@ -49,10 +48,15 @@ pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
     for key in ["end", "breaks", "lesson"] {
         file.remove(key);
     }
-    file.entry("title").or_insert(fault.text.en.into());
+    file.entry("title").or_insert(title(fault));
     let steps = fault.during.into_iter().chain([fault]).filter_map(|it| step(it, file));
     file.insert("step".into(), Vec::from_iter(steps).into());
     Ok(())
+}
+
+fn title(fault: &StandardFault) -> Value {
+    let (first, rest) = fault.text.en.split_at(1);
+    BTreeMap::from([("en", first.to_uppercase() + rest), ("zh", fault.text.zh.into())]).into()
 }
 
 /// Says that the failure of a zone or a rack hits all nodes, if the plan has no such places.

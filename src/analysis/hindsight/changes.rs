@@ -1,5 +1,5 @@
-//! The catalogue of changes that an engineer would consider. Reruns decide whether one helps, and
-//! what it costs. The conditions here only leave out what does not apply, or is already in force.
+//! The catalogue of changes that an engineer would consider. Reruns show what each one
+//! does. The conditions here only leave out what does not apply, or is already in force.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ use engine::rerun::HarmKind::{
 use engine::world::plan::{NodeSpec, Plan};
 
 /// Timeouts are tried this many times shorter and longer.
-pub(super) const TIMEOUT_FACTOR: u64 = 3;
+const TIMEOUT_FACTOR: u64 = 3;
 /// A shorter timeout is rounded down to a multiple of this.
 const TIMEOUT_STEP_MS: u64 = 100;
 /// No shorter timeout is tried.

@@ -1,13 +1,14 @@
-//! Tries changes with the seed of the run, and confirms those that help with other seeds.
+//! Tries changes with the seed of the run, and those that make a difference with other seeds.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use super::baseline::Harms;
-use super::price::{Occasion, PairedRuns};
+use super::drawback::{Occasion, PairedRuns};
 use super::vetting::Vetting;
-use super::{Change, Help, Hindsight, Original, best_first};
+use super::words::has_figure;
+use super::{Change, Help, Hindsight, Original};
 use crate::scenario::Directives;
+use engine::rerun::gain::{Differences, is_reduced};
 use engine::rerun::{Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
 use engine::world::plan::Plan;
 
@@ -21,17 +22,18 @@ const ERRORS_TO_GO_ON: i64 = 1;
 /// A budget for fewer reruns than this gets smaller rounds.
 const SMALL_BUDGET: usize = 4 * SEEDS_PER_ROUND;
 const SEEDS_PER_SMALL_ROUND: usize = 3;
-/// About one in this many changes helps with the seed of the run.
-const CHANGES_PER_CANDIDATE: usize = 5;
+/// About one in this many changes makes a difference with the seed of the run.
+const CHANGES_PER_CANDIDATE: usize = 4;
 
-/// A change that has helped with the seed of the run.
+/// A change that has made a difference with the seed of the run.
 struct Candidate {
     change: Change,
     plan: Arc<Plan>,
-    harms: Harms,
-    /// The kinds of harm that it turned out not to reduce.
-    ruled_out: Vec<HarmKind>,
-    /// The worst kind of harm that it is confirmed to reduce.
+    run: Rerun,
+    other_seeds: Vec<Harm>,
+    /// The harms that it has reduced so far, the worst first.
+    reduced: Vec<HarmKind>,
+    /// The worst of them that is confirmed.
     gain: Option<HarmKind>,
 }
 
@@ -40,23 +42,21 @@ pub(crate) struct ChangeSearch {
     repeat: Repeat,
     plan: Arc<Plan>,
     seed: u64,
-    original: Rerun,
     seeds_per_round: usize,
     /// The events that are kept back for the drills, once there is a help.
     reserve: u64,
-    tried: usize,
-    untried: Vec<Change>,
-    vetting: Vetting,
     /// The changes that have yet to be tried with the seed of the run.
     unscreened: Vec<(Change, Arc<Plan>)>,
-    /// The best first. Only the first one is being confirmed.
+    /// Only the first one is being confirmed.
     candidates: VecDeque<Candidate>,
-    /// The harms of the unchanged plan.
-    baseline: Harms,
+    /// The harms of the unchanged plan with other seeds.
+    baseline: Vec<Harm>,
+    vetting: Vetting,
+    found: Hindsight,
 }
 
 impl ChangeSearch {
-    /// `None` if the run had no harm worth a change.
+    /// `None` if the run had no notable harm.
     pub fn new(
         original: &Original<'_>,
         mut changes: Vec<Change>,
@@ -88,15 +88,23 @@ impl ChangeSearch {
             repeat,
             plan: Arc::clone(&scenario.plan),
             seed: outcome.world.seed,
-            original: own_run,
             seeds_per_round,
             reserve: budget.left() / 2,
-            tried: 0,
-            untried,
-            vetting: Vetting::new(original, repeat, harm),
             unscreened,
             candidates: VecDeque::new(),
-            baseline: Harms::new(harm),
+            baseline: Vec::new(),
+            vetting: Vetting::new(original, repeat),
+            found: Hindsight {
+                original: own_run,
+                helps: Vec::new(),
+                harmful: Vec::new(),
+                without_effect: Vec::new(),
+                incomparable: Vec::new(),
+                untried,
+                drills: 0,
+                drills_done: 0,
+                missing_events: 0,
+            },
         })
     }
 
@@ -106,17 +114,17 @@ impl ChangeSearch {
             let plans = self.unscreened.iter().map(|(_, plan)| plan);
             return Some(plans.map(|plan| self.repeat.request(plan, self.seed)).collect());
         }
-        let is_at_reserve = !self.vetting.helps.is_empty() && budget.left() < self.reserve;
+        let is_at_reserve = !self.found.helps.is_empty() && budget.left() < self.reserve;
         if is_at_reserve || budget.affordable(self.repeat.events) < self.seeds_per_round {
             for candidate in std::mem::take(&mut self.candidates) {
                 self.give_up_on(candidate);
             }
         }
         let Some(candidate) = self.candidates.front() else {
-            return self.vetting.next_runs(budget);
+            return self.vetting.next_runs(&mut self.found.helps, budget);
         };
         let plan = if self.needs_baseline() { &self.plan } else { &candidate.plan };
-        let done = candidate.harms.other_seeds.len();
+        let done = candidate.other_seeds.len();
         let seeds = (1..=self.seeds_per_round).map(|n| self.seed.wrapping_add((done + n) as u64));
         Some(seeds.map(|seed| self.repeat.request(plan, seed)).collect())
     }
@@ -126,25 +134,17 @@ impl ChangeSearch {
         if !self.unscreened.is_empty() {
             return self.screen(reruns);
         }
-        if self.candidates.is_empty() {
-            return self.vetting.enter(reruns);
-        }
         let harms: Option<Vec<Harm>> = reruns.into_iter().map(|rerun| Some(rerun?.harm)).collect();
-        match harms {
-            Some(harms) if self.needs_baseline() => self.baseline.other_seeds.extend(harms),
-            Some(harms) => {
-                let candidate = self.take_candidate();
-                self.confirm(candidate, harms);
+        let needs_baseline = self.needs_baseline();
+        match (self.candidates.pop_front(), harms) {
+            (None, harms) => self.vetting.enter(&mut self.found.helps, harms),
+            (Some(candidate), None) => self.give_up_on(candidate),
+            (Some(candidate), Some(harms)) if needs_baseline => {
+                self.baseline.extend(harms);
+                self.candidates.push_front(candidate);
             }
-            None => {
-                let candidate = self.take_candidate();
-                self.give_up_on(candidate);
-            }
+            (Some(candidate), Some(harms)) => self.confirm(candidate, harms),
         }
-    }
-
-    fn take_candidate(&mut self) -> Candidate {
-        self.candidates.pop_front().expect("reruns are only requested for a candidate")
     }
 
     /// Returns the number of reruns that are expected from now on, with those of the next call of
@@ -154,76 +154,84 @@ impl ChangeSearch {
         let rounds = candidates + usize::from(self.needs_baseline());
         self.unscreened.len()
             + rounds * self.seeds_per_round
-            + self.vetting.expected_runs(candidates)
+            + self.vetting.expected_runs(self.found.helps.len() + candidates)
     }
 
     pub fn result(&self) -> Hindsight {
-        Hindsight {
-            harm: self.original.harm,
-            helps: best_first(self.vetting.helps.clone()),
-            tried: self.tried,
-            untried: self.untried.clone(),
-            too_costly: best_first(self.vetting.too_costly.clone()),
-            lucky: self.vetting.lucky,
-            drills: self.vetting.drills,
-            drills_done: self.vetting.drills_done,
+        let mut found = self.found.clone();
+        found.helps.sort_by_key(|help| help.gain);
+        found.drills = self.vetting.drills;
+        found.drills_done = self.vetting.drills_done;
+        if !found.untried.is_empty() || self.vetting.is_cut_short {
+            // Each change that was left out may turn out to help, and to need all seeds.
+            let plans = 1 + found.helps.len() + found.untried.len();
+            let seeds = 1 + ERRORS_TO_CONFIRM.len() * SEEDS_PER_ROUND;
+            let events = self.repeat.events * seeds as u64 + self.vetting.most_events_per_plan();
+            found.missing_events = events * plans as u64;
         }
+        found
     }
 
     /// Returns whether the unchanged plan has yet to run with the seeds of the next round.
     fn needs_baseline(&self) -> bool {
-        let seeds_done = self.candidates.front().map_or(0, |it| it.harms.other_seeds.len());
-        self.baseline.other_seeds.len() == seeds_done
+        self.baseline.len() == self.candidates.front().map_or(0, |it| it.other_seeds.len())
     }
 
-    /// Keeps the changes that help with the seed of the run.
+    /// Keeps the changes that make a difference with the seed of the run.
     fn screen(&mut self, reruns: Vec<Option<Rerun>>) {
+        let before = self.found.original.harm;
         let mut candidates = Vec::new();
         let unscreened = std::mem::take(&mut self.unscreened);
         for ((change, plan), rerun) in unscreened.into_iter().zip(reruns) {
-            let Some(rerun) = rerun else {
-                self.untried.push(change);
+            let Some(run) = rerun else {
+                self.found.untried.push(change);
                 continue;
             };
-            self.tried += 1;
-            let harm = rerun.harm;
-            let has_same_faults = rerun.has_faults_of(&self.original, &self.plan);
-            let reduces_a_harm = !self.baseline.reduced_by(&harm).is_empty();
-            if has_same_faults && reduces_a_harm && !self.baseline.loses_recovery_in(&harm) {
-                candidates.push(Candidate {
-                    change,
-                    plan,
-                    harms: Harms::new(harm),
-                    ruled_out: Vec::new(),
-                    gain: None,
-                });
+            let is_smaller = |&kind: &_| is_reduced(before.amount(kind), run.harm.amount(kind));
+            let reduced = Vec::from_iter(before.kinds().filter(is_smaller));
+            let rises = self.with_own_seed(&run, None).rises_in_first_pair();
+            if !run.has_faults_of(&self.found.original, &self.plan) {
+                self.found.incomparable.push(change);
+            } else if rises.first().is_some_and(|rise| rise.kind == HarmKind::NoRecovery) {
+                self.found.harmful.push((change, run, HarmKind::NoRecovery));
+            } else if reduced.is_empty() && rises.is_empty() {
+                self.found.without_effect.push(change);
+            } else {
+                let other_seeds = Vec::new();
+                candidates.push(Candidate { change, plan, run, other_seeds, reduced, gain: None });
             }
         }
-        candidates.sort_by_key(|candidate| {
-            let worst = self.baseline.reduced_by(&candidate.harms.own_seed)[0];
-            (worst, candidate.harms.own_seed.amount(worst).weight())
-        });
+        // A small budget goes to those that may reduce the worst harm.
+        candidates.sort_by_key(|it| (it.reduced.is_empty(), it.reduced.first().copied()));
         self.candidates = candidates.into();
+    }
+
+    fn with_own_seed<'a>(&'a self, run: &'a Rerun, gain: Option<HarmKind>) -> PairedRuns<'a> {
+        let before = std::slice::from_ref(&self.found.original.harm);
+        PairedRuns {
+            before,
+            after: std::slice::from_ref(&run.harm),
+            gain,
+            occasion: Occasion::OwnSeed,
+        }
     }
 
     /// Adds a round of seeds. The candidate returns to the queue if it needs another one.
     fn confirm(&mut self, mut candidate: Candidate, harms: Vec<Harm>) {
-        let round = candidate.harms.other_seeds.len() / self.seeds_per_round;
-        candidate.harms.other_seeds.extend(harms);
-        let mut plausible = Vec::new();
-        for kind in self.baseline.reduced_by(&candidate.harms.own_seed) {
-            if !self.baseline.differences(kind, &candidate.harms).is_gain(ERRORS_TO_GO_ON) {
-                candidate.ruled_out.push(kind);
-            } else if !candidate.ruled_out.contains(&kind) {
-                plausible.push(kind);
-            }
-        }
-        candidate.gain = plausible.iter().copied().find(|&kind| {
-            let differences = self.baseline.differences(kind, &candidate.harms);
-            differences.is_gain(ERRORS_TO_CONFIRM[round]) && !differences.is_gamble()
+        let round = candidate.other_seeds.len() / self.seeds_per_round;
+        candidate.other_seeds.extend(harms);
+        let differences = |kind| {
+            let pairs = self.baseline.iter().zip(&candidate.other_seeds);
+            let amounts = pairs.map(|(before, after)| (before.amount(kind), after.amount(kind)));
+            Differences::of(amounts, self.found.original.harm.amount(kind))
+        };
+        candidate.reduced.retain(|&kind| differences(kind).is_gain(ERRORS_TO_GO_ON));
+        candidate.gain = candidate.reduced.iter().copied().find(|&kind| {
+            differences(kind).is_gain(ERRORS_TO_CONFIRM[round]) && !differences(kind).is_gamble()
         });
-        if candidate.gain == plausible.first().copied() || round + 1 == ERRORS_TO_CONFIRM.len() {
-            self.weigh(candidate);
+        let is_settled = candidate.gain == candidate.reduced.first().copied();
+        if is_settled || round + 1 == ERRORS_TO_CONFIRM.len() {
+            self.conclude(candidate);
         } else {
             // A gain in a worse kind of harm may only need more seeds.
             self.candidates.push_front(candidate);
@@ -233,33 +241,30 @@ impl ChangeSearch {
     /// Ends the confirmation of a candidate for lack of budget.
     fn give_up_on(&mut self, candidate: Candidate) {
         if candidate.gain.is_some() {
-            self.weigh(candidate);
+            self.conclude(candidate);
         } else {
-            self.tried -= 1;
-            self.untried.push(candidate.change);
+            self.found.untried.push(candidate.change);
         }
     }
 
-    /// Hands a confirmed gain on to the drills, unless the run's own faults show too high a price.
-    fn weigh(&mut self, candidate: Candidate) {
-        let Candidate { change, harms, gain: Some(gain), .. } = candidate else { return };
-
-        let own_seed = PairedRuns {
-            before: &[self.baseline.own_seed],
-            after: &[harms.own_seed],
-            gain,
-            occasion: Occasion::OwnSeed,
+    fn conclude(&mut self, Candidate { change, run, other_seeds, gain, .. }: Candidate) {
+        let own = self.with_own_seed(&run, gain).rises_in_first_pair();
+        let occasion = Occasion::OtherSeeds;
+        let usual =
+            PairedRuns { before: &self.baseline, after: &other_seeds, gain, occasion }.drawbacks();
+        let Some(gain) = gain else {
+            match own.iter().find(|rise| usual.iter().any(|it| it.kind == rise.kind)) {
+                Some(rise) => self.found.harmful.push((change, run, rise.kind)),
+                None => self.found.without_effect.push(change),
+            }
+            return;
         };
-        let other_seeds = PairedRuns {
-            before: &self.baseline.other_seeds,
-            after: &harms.other_seeds,
-            gain,
-            occasion: Occasion::OtherSeeds,
-        };
-        let price = own_seed.price_in_first_pair();
-        let usual_price = other_seeds.price();
-        let increases = price.iter().chain(&usual_price).map(|price| price.kind).min();
-        self.vetting
-            .charge(Help { change, harm: harms.own_seed, gain, increases, price }, usual_price);
+        let mut drawbacks = [&own[..], &usual].concat();
+        let increases = drawbacks.iter().map(|drawback| drawback.kind).min();
+        drawbacks
+            .retain(|it| !(has_figure(it.kind) && own.iter().any(|rise| rise.kind == it.kind)));
+        let mut help = Help { change, run, gain, increases, drawbacks: BTreeMap::new() };
+        help.add_drawbacks(drawbacks);
+        self.found.helps.push(help);
     }
 }

@@ -1,131 +1,116 @@
-//! The gain and the price of a change, as `explain` and the player word them.
+//! The gain and the drawbacks of a change, as `explain` and the player word them.
 
-use super::{Help, Hindsight, Occasion, Price};
+use super::drawback::{Drawback, Occasion};
+use super::{Help, Hindsight};
 use crate::support::report::{counted, grouped};
 use engine::base::{Dur, tr};
-use engine::rerun::{Amount, BlindSpot, Evidence, Harm, HarmKind};
+use engine::rerun::{Amount, HarmKind, Rerun};
 
-/// Says that none of the changes that were tried has helped.
-pub(crate) fn no_help_text(hindsight: &Hindsight) -> String {
-    let changes = counted(hindsight.tried, "change", "项改动");
-    if let Some(help @ Help { change, price: Some(price), .. }) = hindsight.too_costly.first() {
-        let gain = reduction_text(&hindsight.harm, help);
-        let price = describe_price(*price);
-        return tr!(
-            "Of {changes} tried, none is worth its price. The best is `{change}`. {gain}. Price: \
-             {price}.",
-            "试了 {changes}，都得不偿失。其中最好的是 `{change}`：{gain}。代价：{price}。"
-        );
-    }
-    if hindsight.lucky > 0 {
-        return tr!(
-            "Of {changes} tried, none would also help if the faults lasted longer.",
-            "试了 {changes}，故障的时间再长一些，就没有一项有效。"
-        );
-    }
-    tr!(
-        "Of {changes} tried with the same faults, none clearly helped.",
-        "用同样的故障试了 {changes}，没有一项有明显的效果。"
-    )
+/// Returns whether the outage, the lost writes and the longest gap of a run show this harm.
+pub(crate) fn has_figure(kind: HarmKind) -> bool {
+    matches!(kind, HarmKind::LostWrites | HarmKind::Downtime | HarmKind::StuckClient)
 }
 
-pub(crate) fn gain_text(before: &Harm, help: &Help) -> String {
-    let gain = reduction_text(before, help);
-    let lost = help.harm.amount(HarmKind::LostWrites);
-    match help.gain.measured_as() {
-        HarmKind::Downtime => with_stuck_client(gain, &help.harm),
-        HarmKind::LostData if lost.is_notable => {
-            let lost = amount_text(HarmKind::LostWrites, lost);
-            tr!("{gain}. Lost writes: {lost}", "{gain}，但仍丢失 {lost} 次写入")
+/// Compares one harm with and without a change.
+pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> String {
+    let (before, after) = (&original.harm, &changed.harm);
+    let measured = if kind == HarmKind::NoRecovery { HarmKind::Downtime } else { kind };
+    let old = amount_text(measured, before.amount(measured));
+    let new = amount_text(measured, after.amount(measured));
+    match kind {
+        HarmKind::NoRecovery if after.amount(measured).is_open => {
+            tr!("Writes never recover", "写入无法恢复")
         }
-        _ => gain,
-    }
-}
-
-fn reduction_text(before: &Harm, help: &Help) -> String {
-    let kind = help.gain.measured_as();
-    let old = amount_text(kind, before.amount(kind));
-    let new = amount_text(kind, help.harm.amount(kind));
-    match help.gain {
-        HarmKind::NoRecovery => {
-            tr!("Writes return. Outage: {new}", "写入得以恢复，不可用 {new}")
+        HarmKind::NoRecovery if after.amount(kind).is_notable => {
+            tr!(
+                "WAIT keeps failing, because too few replicas are left",
+                "剩下的从节点不够，WAIT 一直失败"
+            )
         }
-        HarmKind::LostData => tr!("Lost keys: {new}, not {old}", "丢失的键从 {old} 降到 {new}"),
-        HarmKind::LostWrites => tr!("Lost writes: {new}, not {old}", "丢失写入从 {old} 降到 {new}"),
-        HarmKind::Downtime => tr!("Outage: {new}, not {old}", "不可用时间从 {old} 降到 {new}"),
+        HarmKind::NoRecovery => tr!("Writes recover. Outage: {new}", "写入得以恢复，不可用 {new}"),
+        HarmKind::LostData => tr!("Lost keys: {new}, not {old}", "丢失的键：{new}（原为 {old}）"),
+        HarmKind::LostWrites => {
+            tr!("Lost writes: {new}, not {old}", "丢失的写入：{new}（原为 {old}）")
+        }
+        HarmKind::Downtime => tr!("Outage: {new}, not {old}", "不可用：{new}（原为 {old}）"),
         HarmKind::StuckClient => {
-            tr!("Client stuck: {new}, not {old}", "客户端写不进去的时间从 {old} 降到 {new}")
+            let (old, new) = (gap_text(original), gap_text(changed));
+            tr!("Longest gap: {new}, not {old}", "最长间隔：{new}（原为 {old}）")
         }
-        HarmKind::OutOfSync => {
-            tr!("Resynchronisation: {new}, not {old}", "重新同步的时间从 {old} 降到 {new}")
-        }
-        HarmKind::Failovers | HarmKind::Latency => unreachable!("these are only prices"),
-        HarmKind::Slots if before.amount(HarmKind::NoRecovery).is_notable => {
-            tr!("Slots that stay down: {new}, not {old}", "始终不可用的槽从 {old} 个减到 {new} 个")
-        }
-        HarmKind::Slots => tr!(
-            "Slots down, on average: {new}, not {old}",
-            "不可用的槽平均从 {old} 个减到 {new} 个"
+        HarmKind::OutOfSync => tr!(
+            "A replica is out of sync for {new}, not {old}",
+            "从节点不同步的时间：{new}（原为 {old}）"
         ),
-    }
-}
-
-/// Adds to a shorter downtime that a client does not profit from it, if that is so.
-fn with_stuck_client(gain: String, after: &Harm) -> String {
-    let stuck = after.amount(HarmKind::StuckClient);
-    if !stuck.is_notable {
-        return gain;
-    }
-    let time = amount_text(HarmKind::StuckClient, stuck);
-    tr!("{gain}, but a client is still stuck for {time}", "{gain}，但客户端仍有 {time} 写不进去")
-}
-
-/// Names the worst harm that the change adds, and the drills that are missing.
-pub(crate) fn price_text(hindsight: &Hindsight, help: &Help) -> String {
-    let Hindsight { drills: all, drills_done: done, .. } = *hindsight;
-    let text = match hindsight.price_of(help) {
-        Evidence::Seen(price) => describe_price(price),
-        Evidence::Absent => {
-            let faults = counted(done, "standard fault", "种标准故障");
-            tr!("none under {faults}", "{faults}下均未发现")
+        HarmKind::Slots if before.amount(HarmKind::NoRecovery).is_notable => {
+            tr!("Slots that stay down: {new}, not {old}", "始终不可用的槽：{new}（原为 {old}）")
         }
-        Evidence::NotMeasured(BlindSpot::NoFault) => return tr!("not measured", "未测量"),
-        Evidence::NotMeasured(_) => {
-            return tr!("not measured, for lack of budget", "预算不够，未测量");
-        }
-    };
-    if done == all || hindsight.helps.is_empty() {
-        return text;
+        HarmKind::Slots => tr!("The outage affects fewer slots", "中断影响的槽更少"),
+        HarmKind::Failovers | HarmKind::Latency => unreachable!("these are never notable"),
     }
-    tr!(
-        "{text} ({} of {all} faults not tried)",
-        "{text}（{all} 种故障中有 {} 种没有试）",
-        all - done
-    )
 }
 
-fn describe_price(Price { kind, before, after, occasion }: Price) -> String {
-    let mut amount = amount_text(kind, after);
-    if before.value > 0 {
-        amount = tr!("{amount} instead of {}", "{amount}（原为 {}）", amount_text(kind, before));
+pub(crate) fn gain_text(hindsight: &Hindsight, help: &Help) -> String {
+    comparison(help.gain, &hindsight.original, &help.run)
+}
+
+/// Returns a sentence for each harm that the change adds, the worst first. If it adds none, says in
+/// how many tests.
+pub(crate) fn drawback_sentences(hindsight: &Hindsight, help: &Help) -> Vec<String> {
+    if !help.drawbacks.is_empty() {
+        return help.drawbacks.values().map(describe).collect();
     }
+    if hindsight.drills_done == 0 {
+        return vec![tr!("Not tested with other faults.", "没有用其他故障测试。")];
+    }
+    let faults = counted(hindsight.drills_done, "other fault", "种其他故障");
+    vec![tr!("Nothing got worse in tests with {faults}.", "用 {faults}测试，都没有变差。")]
+}
+
+fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
+    let (old, new) = (amount_text(kind, before), amount_text(kind, after));
     let harm = match kind {
-        HarmKind::NoRecovery => tr!("writes never return", "写入无法恢复"),
-        HarmKind::LostData => tr!("lost data", "数据丢失"),
-        HarmKind::LostWrites if after.value == 1 => tr!("1 lost write", "丢失 1 次写入"),
-        HarmKind::LostWrites => tr!("{amount} lost writes", "丢失的写入数为 {amount}"),
-        HarmKind::Downtime | HarmKind::Slots => tr!("an outage of {amount}", "不可用 {amount}"),
-        HarmKind::StuckClient => tr!("a client is stuck for {amount}", "客户端卡住 {amount}"),
-        HarmKind::OutOfSync => tr!("{amount} to resynchronise", "重新同步需要 {amount}"),
-        HarmKind::Failovers => tr!("a needless failover", "发生不必要的故障转移"),
-        HarmKind::Latency => return tr!("a request takes {amount}", "每个请求用时 {amount}"),
+        HarmKind::NoRecovery => tr!("writes never recover", "写入无法恢复"),
+        HarmKind::LostData if before.value > 0 => tr!("more data is lost", "丢失更多数据"),
+        HarmKind::LostData => tr!("data is lost", "数据丢失"),
+        HarmKind::LostWrites => {
+            let lost = counted(after.value as usize, "lost write", "次写入");
+            tr!("{lost}, not {old}", "丢失 {lost}（原为 {old}）")
+        }
+        HarmKind::Downtime | HarmKind::Slots => {
+            tr!("an outage of {new}, not {old}", "不可用 {new}（原为 {old}）")
+        }
+        HarmKind::StuckClient => tr!("a client cannot write for {new}", "客户端 {new} 无法写入"),
+        HarmKind::OutOfSync => tr!("a replica is out of sync for {new}", "从节点 {new} 不同步"),
+        HarmKind::Failovers => tr!("a needless failover", "多一次不必要的故障转移"),
+        HarmKind::Latency => {
+            return tr!(
+                "Drawback: a request takes {new}, not {old}.",
+                "副作用：每个请求用时 {new}（原为 {old}）。"
+            );
+        }
     };
-    match occasion {
-        Occasion::OwnSeed => harm,
-        Occasion::OtherSeeds => tr!("{harm} with other seeds", "换用其他种子时，{harm}"),
-        Occasion::OtherClients => tr!("{harm} with one more client", "多一个客户端时，{harm}"),
-        Occasion::Drill(fault) => tr!("{harm} if {}", "{}时，{harm}", fault.text),
+    let when = match occasion {
+        Occasion::OwnSeed => tr!("in this run", "在这次运行中"),
+        Occasion::OtherSeeds => tr!("with other seeds", "换用其他种子时"),
+        Occasion::OtherClients => tr!("with one more client", "多一个客户端时"),
+        Occasion::Pause(time) => {
+            tr!("if a master freezes for {}", "主节点卡顿 {} 时", time.readable())
+        }
+        Occasion::Drill(fault) => tr!("if {}", "{}时", fault.text),
+    };
+    tr!("Drawback {when}: {harm}.", "副作用：{when}，{harm}。")
+}
+
+pub(crate) fn gap_text(run: &Rerun) -> String {
+    match run.longest_gap {
+        Some(gap) if !run.harm.amount(HarmKind::StuckClient).is_open => gap.readable(),
+        _ => endless(),
     }
+}
+
+/// Runs without an `end` give up at different times, so such figures would not compare.
+pub(crate) fn endless() -> String {
+    tr!("to the end", "直到结束")
 }
 
 pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {
@@ -133,6 +118,5 @@ pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {
         HarmKind::LostData | HarmKind::LostWrites | HarmKind::Slots => grouped(amount.value),
         _ => Dur(amount.value).readable(),
     };
-
     if amount.is_open { format!("≥{text}") } else { text }
 }

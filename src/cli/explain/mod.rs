@@ -2,12 +2,13 @@
 //!
 //! `report` lays the text out, beginning with the `answer`. `cluster` and `sentinel` add the
 //! details of `-v`, and `json` has the same details for programs. `investigation` starts further
-//! runs: `reruns` tries what would have helped, and `plan` rehearses the way out of any trouble.
+//! runs: `reruns` tries the changes that `helps` lists, and `plan` rehearses the way out of trouble.
 
 mod answer;
 mod bug_report;
 mod cluster;
 mod details;
+mod helps;
 mod investigation;
 mod json;
 mod phases;
@@ -16,7 +17,7 @@ mod report;
 mod reruns;
 mod sentinel;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::causes::{DEFAULT_BUDGET, blame};
@@ -28,16 +29,14 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
 use super::servers::{self, ServerOptions};
-use crate::analysis::explain::episodes::Blame;
 use crate::analysis::story::ending::Ending;
 use crate::scenario::{Scenario, Source};
+use crate::support::report::Report;
 use crate::verify::hunt::defect_folder;
 use engine::base::{Error, Lang, tr};
 use engine::world::World;
 use investigation::{Investigation, investigate};
 use json::ExplanationJson;
-use plan::Rehearsed;
-use reruns::Reruns;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -135,66 +134,46 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         replace_logs(dir, &servers::logs(&outcome.world))?;
     }
     let ending = Ending::of_run(&outcome);
-    let Investigation { reruns, rehearsed, is_complete } = if has_ended {
-        investigate(args, source.clone(), &scenario, &outcome, &ending)?
-    } else {
-        Investigation::default()
-    };
-    if has_ended && !is_complete {
-        output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
+    let summary = ending.summary();
+    let run = ExplainedRun { scenario: &scenario, source: &source, world: &outcome.world, ending };
+    let mut story = Report::default();
+    if matches!(args.format, Format::Text) {
+        story = report::story(&run, &summary);
+        output::show(&story)?;
     }
-    let save_to = if is_complete { args.save.as_deref() } else { None };
-    let explained = ExplainedRun {
-        scenario: &scenario,
-        source: &source,
-        world: &outcome.world,
-        ending,
-        reruns,
-        rehearsed,
-    };
-    // With a budget to itself, this gives the same answer as in `run`.
-    let blame = || blame(&outcome, &scenario.script, length, args.budget);
-    explained.save_and_print(args, save_to, blame)?;
-    Ok(Exit::Interrupted.when(!is_complete || is_stopped()))
+    let mut found = Investigation::default();
+    if has_ended {
+        found = investigate(args, source.clone(), &scenario, &outcome, &run.ending)?;
+        if !found.is_complete {
+            output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
+        }
+    }
+    // The result is printed even if the rehearsal cannot be saved.
+    let save_to = if found.is_complete { args.save.as_deref() } else { None };
+    let saved = save_to.map(|path| plan::save(path, &scenario, found.rehearsed.as_ref()));
+    match args.format {
+        Format::Text => {
+            let mut report = report::with_findings(args, &run, &summary, &found, &story);
+            if let (Some(path), Some(Ok(()))) = (save_to, &saved) {
+                plan::add_saved(&mut report, path);
+            }
+            output::show_rest(&report, &story)?;
+        }
+        Format::Json => {
+            // With a budget to itself, this gives the same answer as in `run`.
+            let blame = blame(&outcome, &scenario.script, length, args.budget);
+            output::sorted_json(&Lang::En.scope(|| ExplanationJson::of(&run, &found, &blame)))?;
+        }
+    }
+    saved.transpose()?;
+    Ok(Exit::Interrupted.when(!found.is_complete || is_stopped()))
 }
 
-/// A run, and what further runs have found out about it.
 struct ExplainedRun<'a> {
     scenario: &'a Scenario,
     source: &'a Source,
     world: &'a World,
     ending: Ending<'a>,
-    reruns: Option<Reruns>,
-    rehearsed: Option<Rehearsed>,
-}
-
-impl ExplainedRun<'_> {
-    /// The result is printed even if the rehearsal cannot be saved.
-    fn save_and_print(
-        &self,
-        args: &ExplainArgs,
-        save_to: Option<&Path>,
-        blame: impl FnOnce() -> Blame,
-    ) -> Result<(), Error> {
-        let saved = match save_to {
-            Some(path) => plan::save(path, self.scenario, self.rehearsed.as_ref()),
-            None => Ok(()),
-        };
-        match args.format {
-            Format::Text => {
-                let mut report = report::describe(args, self);
-                if let (Some(path), Ok(())) = (save_to, &saved) {
-                    plan::add_saved(&mut report, path);
-                }
-                output::show(&report)?;
-            }
-            Format::Json => {
-                let blame = blame();
-                output::sorted_json(&Lang::En.scope(|| ExplanationJson::of(self, &blame)))?;
-            }
-        }
-        saved
-    }
 }
 
 impl ExplainArgs {

@@ -1,40 +1,34 @@
-//! The layout of the report, which is shortened to fit on one screen.
+//! The layout of the report, whose two parts are shortened to fit on one screen together.
 
 use super::answer::{self, PhaseTable};
-use super::reruns::MAX_HELPS;
-use super::{ExplainArgs, ExplainedRun, cluster, sentinel};
+use super::investigation::Investigation;
+use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
 use crate::analysis::explain::summary::Summary;
+use crate::cli::notes;
+use crate::cli::output::{self, MAX_LINES};
 use crate::cli::servers::add_mishaps;
-use crate::cli::{notes, output};
 use crate::support::report::{Report, Tone};
 use engine::base::tr;
 use engine::check::first_rejection;
 use engine::world::World;
 
-pub(super) fn describe(args: &ExplainArgs, run: &ExplainedRun<'_>) -> Report {
-    let summary = run.ending.summary();
-    let with = |helps, phases| lay_out(args, run, &summary, helps, phases);
-    if output::report().is_verbose() {
-        return with(usize::MAX, PhaseTable::Shown);
-    }
-    let full = with(MAX_HELPS, PhaseTable::Shown);
-    if full.fits_screen() {
+/// The lines that the story should leave for a table with two changes, and for the last line.
+const ROOM_FOR_RERUNS: usize = 11;
+
+/// Returns the part that needs no further runs.
+pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
+    let full = lay_out_story(run, summary, PhaseTable::Shown);
+    // The phases explain only the outage, so they give way to a worse harm.
+    if full.is_verbose()
+        || summary.lost_writes() == 0
+        || full.height() + ROOM_FOR_RERUNS <= MAX_LINES
+    {
         return full;
     }
-    // The phases explain only the outage, so they give way to a worse harm.
-    let has_losses = summary.losses.as_ref().is_some_and(|losses| !losses.is_empty());
-    let phases = if has_losses { PhaseTable::Omitted } else { PhaseTable::Shown };
-    let mut shorter = (1..=MAX_HELPS).rev().map(|helps| with(helps, phases));
-    shorter.find(Report::fits_screen).unwrap_or_else(|| with(1, phases))
+    lay_out_story(run, summary, PhaseTable::Omitted)
 }
 
-fn lay_out(
-    args: &ExplainArgs,
-    run: &ExplainedRun<'_>,
-    summary: &Summary,
-    max_helps: usize,
-    phases: PhaseTable,
-) -> Report {
+fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, phases: PhaseTable) -> Report {
     let w = run.world;
     let mut report = output::report();
     if let Some((_, violation)) = first_rejection(w) {
@@ -44,21 +38,42 @@ fn lay_out(
         add_mishaps(&mut report, w);
     }
     answer::add(&mut report, w, summary, &run.ending, phases);
-    if let Some(reruns) = &run.reruns {
-        reruns.add_causes(&mut report, w);
-        reruns.add_helps(&mut report, max_helps);
-    }
     report.blank();
     run.ending.add_state(&mut report, &summary.lost);
-    if let Some(reruns) = &run.reruns {
-        reruns.add_readiness(&mut report, w);
-    }
-    if let Some(rehearsed) = &run.rehearsed {
-        rehearsed.add_to(&mut report, &run.ending);
-    }
     add_details(&mut report, w, summary);
-    add_footer(&mut report, args, run, summary);
     report
+}
+
+/// Returns the story, followed by what further runs have found.
+pub(super) fn with_findings(
+    args: &ExplainArgs,
+    run: &ExplainedRun<'_>,
+    summary: &Summary,
+    found: &Investigation,
+    story: &Report,
+) -> Report {
+    let hindsight = found.reruns.as_ref().and_then(|reruns| reruns.hindsight.as_ref());
+    let mut max_rows = hindsight.map_or(0, |it| it.helps.len() + it.harmful.len());
+    loop {
+        let mut report = story.clone();
+        if let Some(reruns) = &found.reruns {
+            reruns.add_readiness(&mut report, run.world);
+            reruns.add_causes(&mut report, run.world);
+            if let Some(hindsight) = hindsight {
+                helps::add(&mut report, hindsight, max_rows);
+            }
+            reruns.add_left_out(&mut report, args.budget);
+        }
+        if let Some(rehearsed) = &found.rehearsed {
+            report.blank();
+            rehearsed.add_to(&mut report, &run.ending);
+        }
+        add_footer(&mut report, args, run, summary, found);
+        if report.is_verbose() || max_rows == 0 || report.height() <= MAX_LINES {
+            return report;
+        }
+        max_rows -= 1;
+    }
 }
 
 fn add_details(report: &mut Report, w: &World, summary: &Summary) {
@@ -72,9 +87,15 @@ fn add_details(report: &mut Report, w: &World, summary: &Summary) {
     }
 }
 
-fn add_footer(report: &mut Report, args: &ExplainArgs, run: &ExplainedRun<'_>, summary: &Summary) {
+fn add_footer(
+    report: &mut Report,
+    args: &ExplainArgs,
+    run: &ExplainedRun<'_>,
+    summary: &Summary,
+    found: &Investigation,
+) {
     let scenario = run.scenario;
-    let rehearsed = run.rehearsed.as_ref();
+    let rehearsed = found.rehearsed.as_ref();
     report.blank();
     notes::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {

@@ -6,18 +6,13 @@ use std::mem::discriminant;
 
 use crate::analysis::explain::causes::{Causes, describe_faults, has_one_fault};
 use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
-use crate::analysis::hindsight::words::{gain_text, no_help_text, price_text};
 use crate::analysis::hindsight::{Change, Hindsight, Original, causes, hindsight};
-use crate::scenario::vary::Setting;
-use crate::support::files::shell_quote;
-use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
+use crate::cli::causes::DEFAULT_BUDGET;
+use crate::support::report::{Column, Report, Table, abbreviated_names, counted};
 use engine::base::{Dur, listed, tr};
 use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, HarmKind};
 use engine::world::World;
-
-/// The number of changes that are shown without `-v`, if the screen has room.
-pub(super) const MAX_HELPS: usize = 3;
 
 /// The number of sentences about causes without `-v`.
 const MAX_CAUSES: usize = 2;
@@ -51,15 +46,7 @@ impl Reruns {
 
     /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
     pub fn add_causes(&self, report: &mut Report, w: &World) {
-        let Some(causes) = &self.causes else {
-            return report.aside(tr!(
-                "The causes were not found, for lack of --budget.",
-                "--budget 不够，没有找出原因。"
-            ));
-        };
-        if has_one_fault(w) {
-            return;
-        }
+        let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
         let mut groups: Vec<(String, Vec<String>)> = Vec::new();
         for (&kind, faults) in &causes.0 {
             let faults = describe_faults(w, &Vec::from_iter(faults));
@@ -75,30 +62,31 @@ impl Reruns {
         }
     }
 
-    /// Adds at most `most` of the changes that would have helped, and what was not tried.
-    pub fn add_helps(&self, report: &mut Report, most: usize) {
-        let Some(hindsight) = &self.hindsight else { return };
-        let Hindsight { harm, helps, tried, untried, .. } = hindsight;
-        report.blank();
-        if !helps.is_empty() {
-            let heading = match helps.len().saturating_sub(most) {
-                0 => tr!("What would have helped:", "同样的故障下，这些改动有用："),
-                more => tr!(
-                    "What would have helped ({more} more with -v):",
-                    "同样的故障下，这些改动有用（-v 另有 {more} 项）："
-                ),
-            };
-            report.paragraph(Tone::Strong, heading);
-        } else if *tried > 0 {
-            report.text(no_help_text(hindsight));
+    /// Names what did not fit into `budget`, and a budget that is enough.
+    pub fn add_left_out(&self, report: &mut Report, budget: u64) {
+        let Some(hindsight) = self.hindsight.as_ref().filter(|it| it.missing_events > 0) else {
+            return;
+        };
+        let mut parts = Vec::new();
+        if self.causes.is_none() {
+            parts.push(tr!("the causes", "原因分析"));
         }
-        for help in helps.iter().take(most) {
-            report.command(options(&help.change));
-            let gain = gain_text(harm, help);
-            let price = price_text(hindsight, help);
-            report.detail(tr!("{gain}. Price: {price}.", "{gain}。代价：{price}。"));
+        if !hindsight.untried.is_empty() {
+            parts.push(counted(hindsight.untried.len(), "change", "项改动"));
         }
-        add_untried(report, untried);
+        if !hindsight.helps.is_empty() && hindsight.drills_done < hindsight.drills {
+            let faults = hindsight.drills - hindsight.drills_done;
+            parts.push(counted(faults, "other fault", "种其他故障"));
+        }
+        if parts.is_empty() {
+            parts.push(tr!("some tests", "部分测试"));
+        }
+        let parts = listed(&parts);
+        let enough = (budget + hindsight.missing_events).next_multiple_of(DEFAULT_BUDGET);
+        report.aside(tr!(
+            "Skipped to save time: {parts}. To run all: --budget {enough}",
+            "为节省时间，跳过了{parts}。要全部运行：--budget {enough}"
+        ));
     }
 
     /// Adds a table with `-v`, and otherwise the worst that one more failure would do.
@@ -169,39 +157,13 @@ impl Reruns {
 
 fn harm_noun(kind: HarmKind) -> String {
     match kind {
-        HarmKind::NoRecovery => tr!("the lack of recovery", "无法恢复"),
+        HarmKind::NoRecovery => tr!("the outage that does not end", "无法恢复"),
         HarmKind::LostData => tr!("the lost data", "数据丢失"),
         HarmKind::LostWrites => tr!("the lost writes", "写入丢失"),
         HarmKind::StuckClient => tr!("the stuck client", "客户端卡住"),
         HarmKind::OutOfSync => tr!("the time out of sync", "同步中断"),
         _ => tr!("the outage", "不可用"),
     }
-}
-
-fn add_untried(report: &mut Report, untried: &[Change]) {
-    if untried.is_empty() {
-        return;
-    }
-    let changes = counted(untried.len(), "change", "项改动");
-    if report.is_verbose() {
-        report.text(tr!("Not tried, for lack of --budget:", "--budget 不够，没有试："));
-        for change in untried {
-            report.command(options(change));
-        }
-    } else {
-        report.aside(tr!(
-            "Not tried, for lack of --budget: {changes}. -v lists them.",
-            "--budget 不够，还有 {changes}没有试。-v 会列出它们。"
-        ));
-    }
-}
-
-/// Returns the options that repeat a change.
-fn options(change: &Change) -> String {
-    let option = |Setting { key, value }: &Setting| format!("--set {key}={}", shell_quote(value));
-    let options = Vec::from_iter(change.settings.iter().map(option));
-    // More than two would be too wide for a line.
-    Vec::from_iter(options.chunks(2).map(|pair| pair.join(" "))).join(" \\\n  ")
 }
 
 pub(super) fn victim_name(w: &World, victim: &Victim) -> String {

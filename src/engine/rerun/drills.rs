@@ -1,5 +1,5 @@
 //! The standard faults. A drill applies one of them to a deployment that has run for a while.
-//! Reviews, the prices of advice, readiness and `what-if` all take their faults from here.
+//! Reviews, the drawbacks of advice, readiness and `what-if` all take their faults from here.
 
 use crate::base::{Dur, Localized, localized};
 use crate::params::SavePoint;
@@ -49,6 +49,15 @@ pub const KILL: StandardFault = StandardFault {
     is_brief: false,
     is_rare: false,
     suits: |_| true,
+};
+
+pub const PAUSE: StandardFault = StandardFault {
+    name: "pause",
+    text: localized("a master freezes for 5 s", "主节点卡顿 5 秒"),
+    action: |node| Action::Pause { node },
+    lasts: Some(Dur::secs(5)),
+    is_brief: true,
+    ..KILL
 };
 
 pub const RESTART: StandardFault = StandardFault {
@@ -127,19 +136,10 @@ pub const ALL: &[StandardFault] = &[
     StandardFault {
         name: "hiccup",
         text: localized("a master freezes for 2 s", "主节点卡顿 2 秒"),
-        action: |node| Action::Pause { node },
         lasts: Some(Dur::secs(2)),
-        is_brief: true,
-        ..KILL
+        ..PAUSE
     },
-    StandardFault {
-        name: "pause",
-        text: localized("a master freezes for 5 s", "主节点卡顿 5 秒"),
-        action: |node| Action::Pause { node },
-        lasts: Some(Dur::secs(5)),
-        is_brief: true,
-        ..KILL
-    },
+    PAUSE,
     RESTART,
     StandardFault {
         name: "partition",
@@ -229,7 +229,7 @@ pub const ALL: &[StandardFault] = &[
     // A former replica has to rely on its own files.
     StandardFault {
         name: "swapped-blackout",
-        text: localized("power fails with roles swapped", "故障转移后全部断电"),
+        text: localized("power fails after a failover", "故障转移后全部断电"),
         is_rare: true,
         during: Some(&StandardFault { lasts: Some(Dur::secs(40)), ..KILL }),
         suits: has_replicas,

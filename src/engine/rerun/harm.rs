@@ -47,11 +47,6 @@ impl HarmKind {
         HarmKind::Failovers,
         HarmKind::Latency,
     ];
-
-    /// Returns the kind whose amount shows a gain in this one. A recovery has no amount of its own.
-    pub fn measured_as(self) -> HarmKind {
-        if self == HarmKind::NoRecovery { HarmKind::Downtime } else { self }
-    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use super::budget::Spent;
 use super::{Budget, Harm, SlicedRun};
 use crate::base::Dur;
 use crate::check::recovery::{Recovery, RunLength, patience, recovery};
-use crate::check::{Outcome, Script};
+use crate::check::{Outcome, Script, ledger};
 use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 use crate::world::journal::FaultKind;
@@ -37,6 +37,8 @@ pub struct RunRequest {
 #[derive(Clone, Debug)]
 pub struct Rerun {
     pub harm: Harm,
+    /// The longest time for which a client had no successful write. `None` if none ever had one.
+    pub longest_gap: Option<Dur>,
     /// In chronological order.
     faults: Vec<MetFault>,
     /// The number of processes that ended with an error, and of commands that were refused.
@@ -72,7 +74,8 @@ impl Rerun {
             _ => false,
         };
         let errors = w.trace.events.iter().filter(is_error).count();
-        Rerun { harm: Harm::of(w, &outcome.book, length), faults, errors }
+        let longest_gap = ledger::longest_gaps(w).filter_map(|(_, gap)| gap).max();
+        Rerun { harm: Harm::of(w, &outcome.book, length), longest_gap, faults, errors }
     }
 
     /// Returns whether this run has met the faults that `original` met with `plan`. A change may

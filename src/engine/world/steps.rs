@@ -31,25 +31,6 @@ impl Plan {
         self.steps.iter().any(|step| step.routine.is_some())
     }
 
-    /// Returns the plan with its faults this many times as long, and as far from the first step.
-    pub fn stretched(&self, factor: u64) -> Plan {
-        let mut plan = self.clone();
-        plan.steps.retain(|step| !matches!(step.action, Action::Say { .. }));
-        let first = plan.steps.first().map_or(Dur::ZERO, |step| step.at);
-        for step in &mut plan.steps {
-            step.at = first + step.at.saturating_sub(first) * factor;
-            if let Action::Busy { time, .. } | Action::Slow { extra: time, .. } = &mut step.action {
-                *time = *time * factor;
-            }
-            if let Some(Routine::Fault(schedule)) = &mut step.routine {
-                let (least, most) = schedule.every;
-                schedule.every = (least * factor, most * factor);
-                schedule.lasts = schedule.lasts.map(|time| time * factor);
-            }
-        }
-        plan
-    }
-
     /// Returns the plan without these steps. The others keep their indexes.
     pub fn without_steps(&self, indexes: &[usize]) -> Plan {
         let mut plan = self.clone();

@@ -162,11 +162,6 @@ impl Report {
         self.add(Block::Paragraph { indent: INDENT, tone: Tone::Plain, text: text.into() });
     }
 
-    /// Adds a paragraph that belongs to the command or the entry above it.
-    pub fn detail(&mut self, text: impl Into<String>) {
-        self.add(Block::Paragraph { indent: "    ", tone: Tone::Plain, text: text.into() });
-    }
-
     /// Adds a command or another line to copy. It is never wrapped.
     pub fn command(&mut self, command: impl AsRef<str>) {
         let text = format!("{INDENT}{}", command.as_ref());

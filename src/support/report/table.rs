@@ -66,6 +66,8 @@ pub(crate) struct Table {
     columns: Vec<Column>,
     header: Vec<Cell>,
     rows: Vec<Vec<Cell>>,
+    /// Each with the number of rows above it.
+    notes: Vec<(usize, String)>,
 }
 
 /// A column's place in the table, and the room that it gets and needs.
@@ -89,7 +91,7 @@ impl Table {
         let title =
             |column: &Column| Cell { text: printable(&column.title).into(), tone: Tone::Dim };
         let header = columns.iter().map(title).collect();
-        Table { columns, header, rows: Vec::new() }
+        Table { columns, header, rows: Vec::new(), notes: Vec::new() }
     }
 
     /// Adds a row. Missing cells are empty.
@@ -100,12 +102,18 @@ impl Table {
         self.rows.push(row);
     }
 
+    /// Adds a sentence below the last row, across all columns.
+    pub fn note(&mut self, text: impl AsRef<str>) {
+        self.notes.push((self.rows.len(), printable(text.as_ref()).into()));
+    }
+
     /// Returns no lines if there are no rows.
     pub(super) fn lines(&self, screen: Screen) -> Vec<String> {
         let mut lines = Vec::new();
         if self.rows.is_empty() {
             return lines;
         }
+        let mut notes = self.notes.iter().peekable();
         for mut group in self.column_groups(screen.width) {
             shrink(&mut group, screen.width);
             if !lines.is_empty() {
@@ -114,8 +122,12 @@ impl Table {
             if self.header.iter().any(|title| !title.text.is_empty()) {
                 lines.extend(self.row_lines(&self.header, &group, Align::Bottom, screen));
             }
-            for row in &self.rows {
+            for (count, row) in (1..).zip(&self.rows) {
                 lines.extend(self.row_lines(row, &group, Align::Top, screen));
+                while let Some((_, note)) = notes.next_if(|(above, _)| *above == count) {
+                    let indent = INDENT.repeat(2);
+                    lines.extend(wrap::wrap_hanging(note, screen.width, &indent, &indent));
+                }
             }
         }
         lines

@@ -48,15 +48,40 @@ fn readiness_comes_from_a_kill_in_a_copy_of_the_world() {
     assert_eq!([&needs_replica["n1"], &needs_replica["zone:b"]], ["no-recovery"; 2]);
 }
 
+fn help<'a>(answer: &'a Value, settings: &[&str]) -> &'a Value {
+    let mut helps = answer["helps"].as_array().expect("a list").iter();
+    helps.find(|help| help["set"] == json!(settings)).unwrap_or_else(|| panic!("{answer}"))
+}
+
 #[test]
-fn a_shorter_outage_is_not_advised_if_it_costs_writes() {
+fn a_shorter_outage_is_listed_with_the_writes_that_it_costs() {
     let file = "shorter-timeout-loses.toml";
     let changed = in_inputs("causes", &["run", file, "--set", "down-after-milliseconds=1s"]);
     changed.has(&["acknowledged writes were lost"]);
     let answer = reruns(file, "3000000", &[]);
-    let mut helps = answer["helps"].as_array().expect("a list").iter();
-    assert_eq!(answer["untried"], json!([]));
-    assert!(!helps.any(|help| help["set"] == json!(["down-after-milliseconds=1s"])), "{answer}");
+    let help = help(&answer, &["down-after-milliseconds=1s"]);
+    assert_eq!([&help["reduces"], &help["increases"]], ["downtime_ms", "lost_writes"]);
+    assert!(help["price"].as_str().is_some_and(|text| text.contains("lost writes")), "{help}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn a_shorter_timeout_is_tried_against_a_longer_pause() {
+    let answer = reruns("failover", "10000000", &[]);
+    let drawbacks = help(&answer, &["cluster-node-timeout=5s"])["price"].to_string();
+    assert!(drawbacks.contains("if a master freezes for 10 s"), "{drawbacks}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn the_budget_that_is_named_is_enough() {
+    for (file, small) in [("wait.toml", "1"), ("wait.toml", "300000"), ("failover", "1000000")] {
+        let explain =
+            |budget| in_inputs("causes", &["explain", file, "--no-plan", "--budget", budget]);
+        let cut_short = explain(small);
+        let (_, rest) = cut_short.out.split_once("--budget").expect("a larger budget");
+        explain(rest.split_whitespace().next().expect("a number")).lacks(&["Skipped"]);
+    }
 }
 
 #[test]

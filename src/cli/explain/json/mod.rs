@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::ExplainedRun;
+use super::investigation::Investigation;
 use crate::analysis::advice::json::{AdviceJson, DiagnosisJson};
 use crate::analysis::explain::ExplainedPhase;
 use crate::analysis::explain::episodes::Blame;
@@ -50,9 +51,9 @@ struct PhaseJson {
 }
 
 impl<'a> ExplanationJson<'a> {
-    pub fn of(run: &'a ExplainedRun<'_>, blame: &Blame) -> Self {
+    pub fn of(run: &'a ExplainedRun<'_>, found: &'a Investigation, blame: &Blame) -> Self {
         let ExplainedRun { scenario, world: w, ending, .. } = run;
-        let rehearsed = run.rehearsed.as_ref();
+        let rehearsed = found.rehearsed.as_ref();
         let directory = &ending.directory;
         let deployment = if w.plan.has_sentinels() {
             DeploymentJson::Sentinel { sentinel: SentinelJson::of(w) }
@@ -66,7 +67,7 @@ impl<'a> ExplanationJson<'a> {
             service: ServiceJson::of(w, blame),
             verdict: ending.json(),
             losses: LossJson::all(w, &ending.summary(), blame),
-            reruns: run.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
+            reruns: found.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,
         }

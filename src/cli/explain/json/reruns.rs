@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::analysis::explain::causes::Causes;
-use crate::analysis::hindsight::words::{gain_text, price_text};
+use crate::analysis::hindsight::words::{drawback_sentences, gain_text};
 use crate::analysis::hindsight::{Change, Hindsight};
 use crate::cli::causes::FaultJson;
 use crate::cli::explain::reruns::{Reruns, victim_name};
@@ -17,11 +17,11 @@ use engine::world::World;
 pub(super) struct RerunsJson<'a> {
     /// The events that the reruns took from `--budget`.
     events: u64,
-    /// The harm of the run; null if it had none that is worth a change.
+    /// The harm of the run; null if it had none that is notable.
     harm: Option<HarmJson>,
     /// The [causes](run.md#causes) of each harm, the worst first; null if the budget was too small.
     causes: Option<Vec<HarmCausesJson<'a>>>,
-    /// The changes that would have helped, the best for each kind of harm first.
+    /// Every change that reduces a harm, in the order of the fields of `harm`.
     helps: Vec<HelpJson>,
     /// The number of changes that were tried.
     tried: usize,
@@ -75,7 +75,7 @@ struct HelpJson {
     increases: Option<&'static str>,
     /// The gain in words.
     gain: String,
-    /// The price in words.
+    /// What gets worse with it, also under other faults, in words.
     price: String,
 }
 
@@ -94,16 +94,16 @@ impl RerunsJson<'_> {
     pub fn of<'a>(w: &'a World, reruns: &Reruns) -> RerunsJson<'a> {
         let hindsight = reruns.hindsight.as_ref();
         let answers = reruns.readiness.iter();
-        let harms = || hindsight.iter().flat_map(|it| it.harm.kinds());
+        let harms = || hindsight.iter().flat_map(|it| it.original.harm.kinds());
         let causes = reruns.causes.as_ref().map(|causes| {
             Vec::from_iter(harms().filter_map(|kind| HarmCausesJson::of(w, causes, kind)))
         });
         RerunsJson {
             events: reruns.events,
-            harm: hindsight.map(|it| HarmJson::of(&it.harm)),
+            harm: hindsight.map(|it| HarmJson::of(&it.original.harm)),
             causes,
             helps: hindsight.map(HelpJson::all).unwrap_or_default(),
-            tried: hindsight.map_or(0, |it| it.tried),
+            tried: hindsight.map_or(0, Hindsight::tried),
             faults_tried: hindsight.map_or(0, |it| it.drills_done),
             faults_untried: hindsight
                 .filter(|it| !it.helps.is_empty())
@@ -125,11 +125,11 @@ impl HelpJson {
     fn all(hindsight: &Hindsight) -> Vec<HelpJson> {
         let helps = hindsight.helps.iter().map(|help| HelpJson {
             set: settings(&help.change),
-            harm: HarmJson::of(&help.harm),
+            harm: HarmJson::of(&help.run.harm),
             reduces: field_name(help.gain).unwrap_or_default(),
             increases: help.increases.and_then(field_name),
-            gain: gain_text(&hindsight.harm, help),
-            price: price_text(hindsight, help),
+            gain: gain_text(hindsight, help),
+            price: drawback_sentences(hindsight, help).join(" "),
         });
         helps.collect()
     }

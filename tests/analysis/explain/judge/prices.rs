@@ -1,4 +1,4 @@
-//! Judges the prices of advice by the trials of `lab`, with seeds that `explain` has not used.
+//! Judges the drawbacks of changes by the trials of `lab`, with seeds that `explain` has not used.
 
 use rayon::prelude::*;
 use serde_json::Value;
@@ -27,9 +27,9 @@ const HARMS: [Harm; 4] = [
         field: "no_recovery",
         metrics: &["outage_at_least", "unconfirmed"],
         margin: 0.0,
-        words: "never return",
+        words: "never recover",
     },
-    Harm { field: "lost_keys", metrics: &["n_keys_lost"], margin: 0.0, words: "lost data" },
+    Harm { field: "lost_keys", metrics: &["n_keys_lost"], margin: 0.0, words: "data is lost" },
     Harm { field: "lost_writes", metrics: &["n_writes_lost"], margin: 2.0, words: "lost write" },
     Harm { field: "downtime_ms", metrics: &["total_downtime"], margin: 500.0, words: "an outage" },
 ];

@@ -6,7 +6,7 @@ use self::reruns::{Conclusion, SlicedSearch};
 use super::challenges::Evidence;
 use super::menu::{Menu, MenuPick, MenuRow};
 use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
-use crate::analysis::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
+use crate::analysis::hindsight::words::{amount_text, drawback_sentences, gain_text};
 use crate::analysis::hindsight::{Help, Hindsight};
 use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, saving, stage::Span};
 use crate::scenario::{Directives, Scenario, Source};
@@ -100,11 +100,9 @@ impl Review {
         Some((hindsight, *length))
     }
 
-    /// If no change is worth its price, a learner can still replay those that are not.
     fn helps(&self) -> &[Help] {
-        let Some((Hindsight { helps, too_costly, .. }, _)) = self.found() else { return &[] };
-        let all = if helps.is_empty() { too_costly } else { helps };
-        &all[..all.len().min(MAX_HELPS)]
+        let Some((Hindsight { helps, .. }, _)) = self.found() else { return &[] };
+        &helps[..helps.len().min(MAX_HELPS)]
     }
 
     /// During a replay, a last row leads back to the user's own run.
@@ -153,7 +151,7 @@ impl Review {
         let (hindsight, _) = self.found()?;
         let help = &self.helps()[self.replayed?];
         let change = &help.change;
-        let gain = gain_text(&hindsight.harm, help);
+        let gain = gain_text(hindsight, help);
         let text = tr!("Replay with `{change}`. {gain}.", "改用 `{change}` 重放：{gain}。");
         Some(Span::new(text, Ink::Accent))
     }
@@ -176,8 +174,8 @@ impl Review {
                     verdict(hindsight)
                 }
                 Conclusion::NoHarm => tr!(
-                    "Left alone, this run does too little harm for any change to matter.",
-                    "不再干预的话，这次运行的损失很小，不值得改动什么。"
+                    "Left alone, this run recovers at once and loses nothing.",
+                    "不再干预的话，这次运行很快就会恢复，也不丢数据。"
                 ),
                 Conclusion::TooLong => too_long_text(),
             },
@@ -188,7 +186,7 @@ impl Review {
     fn add_rows(&self, menu: &mut Menu, hindsight: &Hindsight) {
         for (index, help) in self.helps().iter().enumerate() {
             let is_ticked = self.replayed == Some(index);
-            let summary = gain_text(&hindsight.harm, help);
+            let summary = gain_text(hindsight, help);
             menu.rows.push(MenuRow { text: help.change.to_string(), summary, is_ticked });
         }
         if self.is_replaying() {
@@ -196,8 +194,8 @@ impl Review {
             menu.rows.push(MenuRow { text, summary: String::new(), is_ticked: false });
         }
         if let Some(help) = self.helps().get(self.chosen) {
-            let price = price_text(hindsight, help);
-            menu.details = vec![Span::new(tr!("Price: {price}.", "代价：{price}。"), Ink::Text)];
+            let worst = drawback_sentences(hindsight, help).swap_remove(0);
+            menu.details = vec![Span::new(worst, Ink::Text)];
             let label = tr!("Replay with this change", "用这项改动重放");
             menu.pick = Some(MenuPick { label, line: format!("{REVIEW} {}", self.chosen + 1) });
         } else if self.is_replaying() {
@@ -226,8 +224,9 @@ fn with_past_actions(source: &Source, timeline: &Timeline, end: Dur) -> Result<S
 
 /// Says what the unchanged run costs, and whether anything helps.
 fn verdict(hindsight: &Hindsight) -> String {
-    let Hindsight { harm, helps, tried, untried, .. } = hindsight;
-    if *tried == 0 {
+    let Hindsight { original, helps, untried, .. } = hindsight;
+    let harm = &original.harm;
+    if hindsight.tried() == 0 {
         return too_long_text();
     }
     let mut sentences = vec![harm_text(harm)];
@@ -241,10 +240,9 @@ fn verdict(hindsight: &Hindsight) -> String {
         let text = tr!("It is too long to try {changes}.", "运行太长，有 {changes}没有试。");
         sentences.push(text);
     }
-    sentences.push(if helps.is_empty() && hindsight.too_costly.is_empty() {
-        no_help_text(hindsight)
-    } else if helps.is_empty() {
-        tr!("This would have helped, but at too high a price:", "这些改动有用，但代价太高：")
+    sentences.push(if helps.is_empty() {
+        let changes = counted(hindsight.tried(), "change", "项改动");
+        tr!("Of {changes} tried, none clearly helped.", "试了 {changes}，没有一项明显有用。")
     } else {
         tr!("With the same faults, this would have helped:", "同样的故障下，这些改动有用：")
     });

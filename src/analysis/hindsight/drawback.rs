@@ -1,4 +1,4 @@
-//! Finds the harm that a change adds, from runs with and without it.
+//! Finds the harms that a change adds, from runs with and without it.
 
 use engine::base::Dur;
 use engine::rerun::drills::StandardFault;
@@ -7,7 +7,7 @@ use engine::rerun::{Amount, Harm, HarmKind};
 
 /// A harm that grows with a change.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Price {
+pub(super) struct Drawback {
     pub kind: HarmKind,
     /// The amounts in one pair of runs that shows it.
     pub before: Amount,
@@ -15,26 +15,15 @@ pub(crate) struct Price {
     pub occasion: Occasion,
 }
 
-impl Price {
-    pub fn rise(&self) -> u64 {
-        self.after.weight() - self.before.weight()
-    }
-
-    /// Returns whether it is a worse harm than the known price, or far more of the same.
-    pub fn outweighs(&self, known: Option<Price>) -> bool {
-        known.is_none_or(|it| {
-            self.kind < it.kind || self.kind == it.kind && self.rise() > 2 * it.rise()
-        })
-    }
-}
-
-/// The runs in which a price was seen.
+/// The runs in which a drawback was seen.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Occasion {
+pub(super) enum Occasion {
     OwnSeed,
     OtherSeeds,
     /// The run's own faults, with the clients of a drill.
     OtherClients,
+    /// A master freezes for this long, which only a shortened timeout takes for a failure.
+    Pause(Dur),
     Drill(&'static StandardFault),
 }
 
@@ -42,24 +31,25 @@ pub(crate) enum Occasion {
 pub(super) struct PairedRuns<'a> {
     pub before: &'a [Harm],
     pub after: &'a [Harm],
-    /// The harm that the change is meant to reduce.
-    pub gain: HarmKind,
+    /// The harm that the change reduces.
+    pub gain: Option<HarmKind>,
     pub occasion: Occasion,
 }
 
 impl PairedRuns<'_> {
-    /// Returns the worst harm that has grown on average, be it only by chance.
-    pub fn suspect(&self) -> Option<Price> {
-        self.worst_rise(|kind| self.differences(kind).is_loss(0))
+    /// Returns the harms that have grown on average, be it only by chance.
+    pub fn suspects(&self) -> impl Iterator<Item = HarmKind> {
+        self.kinds().filter(|&kind| self.differences(kind).is_loss(0))
     }
 
-    /// Returns the worst harm that has grown. A price needs less proof than a gain, because it is
-    /// worse to hide one than to name one too many.
-    pub fn price(&self) -> Option<Price> {
-        self.worst_rise(|kind| {
+    /// Returns the harms that have grown, the worst first. A drawback needs less proof than a gain,
+    /// because it is worse to hide one than to name one too many.
+    pub fn drawbacks(&self) -> Vec<Drawback> {
+        let grown = self.kinds().filter(|&kind| {
             let errors = if kind <= HarmKind::LostWrites { 1 } else { 2 };
             self.differences(kind).is_loss(errors) && !self.was_spared_once(kind)
-        })
+        });
+        grown.map(|kind| self.median_rise(kind)).collect()
     }
 
     /// Returns whether a harm has only grown with one seed, to what the unchanged plan has with
@@ -73,47 +63,50 @@ impl PairedRuns<'_> {
         2 * as_bad.count() > pairs.len()
     }
 
-    fn worst_rise(&self, has_grown: impl Fn(HarmKind) -> bool) -> Option<Price> {
-        let kind = self.kinds().find(|&kind| has_grown(kind))?;
+    fn median_rise(&self, kind: HarmKind) -> Drawback {
         let mut grown = self.amounts(kind);
         grown.retain(|(before, after)| after.weight() > before.weight());
-        // A slight rise would misstate a price that other seeds have set.
+        // A slight rise would misstate what other seeds show.
         if grown.iter().any(|&(before, after)| is_reduced(after, before)) {
             grown.retain(|&(before, after)| is_reduced(after, before));
         }
         grown.sort_by_key(|(before, after)| after.weight() - before.weight());
         let (before, after) = grown[grown.len() / 2];
-        Some(Price { kind, before, after, occasion: self.occasion })
+        Drawback { kind, before, after, occasion: self.occasion }
     }
 
-    /// Returns the worst harm that is clearly larger in the first pair, be it only by chance.
-    pub fn price_in_first_pair(&self) -> Option<Price> {
-        self.kinds().find_map(|kind| {
+    /// Returns the harms that are clearly larger in the first pair, be it only by chance.
+    pub fn rises_in_first_pair(&self) -> Vec<Drawback> {
+        let mut rises = Vec::new();
+        for kind in self.kinds() {
             let (before, after) = self.amounts(kind)[0];
-            let price = Price { kind, before, after, occasion: self.occasion };
-            (after.is_notable && is_reduced(after, before)).then_some(price)
-        })
+            if after.is_notable && is_reduced(after, before) {
+                rises.push(Drawback { kind, before, after, occasion: self.occasion });
+            }
+        }
+        rises
     }
 
-    /// Returns the kinds of harm that can be a price, the worst first.
+    /// Returns the kinds of harm that can be a drawback, the worst first.
     fn kinds(&self) -> impl Iterator<Item = HarmKind> {
         HarmKind::ALL.into_iter().filter(|&kind| match kind {
             // A shorter outage can have more slots down on average, and be no worse for that. It
             // can also leave a client waiting as long as before, which then counts as stuck.
             HarmKind::Slots => false,
             HarmKind::StuckClient if self.shortens_outage() => false,
-            HarmKind::Failovers => {
-                matches!(self.occasion, Occasion::Drill(fault) if fault.is_brief)
-            }
+            HarmKind::Failovers => match self.occasion {
+                Occasion::Drill(fault) => fault.is_brief,
+                other => matches!(other, Occasion::Pause(_)),
+            },
             // The latency of a stuck client leaves out its writes, which are the slow requests.
-            HarmKind::Latency => self.gain != HarmKind::StuckClient,
+            HarmKind::Latency => self.gain != Some(HarmKind::StuckClient),
             _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
         })
     }
 
     fn shortens_outage(&self) -> bool {
         let pairs = self.amounts(HarmKind::Downtime);
-        self.gain.measured_as() == HarmKind::Downtime
+        matches!(self.gain, Some(HarmKind::NoRecovery | HarmKind::Downtime))
             || pairs.into_iter().all(|(before, after)| is_reduced(before, after))
     }
 
