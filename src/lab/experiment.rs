@@ -139,8 +139,10 @@ impl Experiment {
             let source = &sources[grid.scenario_of(point)];
             setups.push(PointSetup::new(source, &grid.settings(point), programs)?);
         }
-        grid.identity.title =
-            setups.first().map(|setup| setup.scenario.title.clone()).unwrap_or_default();
+        grid.identity.title = match grid.title_of_faults(&sources[0].text) {
+            Some(title) => title.en.into(),
+            None => setups.first().map(|setup| setup.scenario.title.clone()).unwrap_or_default(),
+        };
         let files = configuration_files(&sources, &grid)?;
         Ok(Experiment {
             grid,

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{experiment::Identity, range, report::rows::TrialRow};
-use crate::scenario::faults::FAULT;
 use crate::scenario::vary::Setting;
+use crate::scenario::{faults::FAULT, has_key};
 use crate::support::report::grouped;
-use engine::base::{Error, error, text};
+use engine::base::{Error, Localized, error, localized, text};
 use engine::rerun::drills::{NO_FAULT, StandardFault};
 
 /// The key of the first sweep if an experiment compares scenarios. Its values are their names.
@@ -81,6 +81,13 @@ impl Grid {
     /// Returns whether there is more than one variant, apart from the faults of a review.
     pub(crate) fn is_comparison(&self) -> bool {
         self.points.len() > self.faults().len().max(1)
+    }
+
+    /// Returns a title for all points if a sweep of faults replaces the steps, and so the title, of
+    /// this scenario.
+    pub(crate) fn title_of_faults(&self, scenario: &str) -> Option<Localized> {
+        let is_swept = self.identity.sweeps.iter().any(|sweep| sweep.key == FAULT);
+        (is_swept && has_key(scenario, "step")).then_some(localized("Standard faults", "标准故障"))
     }
 
     /// Returns the faults of a review, in which the other sweeps are compared under each of them.

@@ -190,7 +190,10 @@ impl ScenarioTexts {
             lacks_faults |=
                 !has_fault && actions.all(|action| matches!(action, Action::Say { .. }));
             if index == 0 {
-                title = scenario.title_in(Lang::current()).into();
+                title = match grid.title_of_faults(&source.text) {
+                    Some(title) => title.to_string(),
+                    None => scenario.title_in(Lang::current()).into(),
+                };
             }
             for expectation in &scenario.script.expectations {
                 let expect = &expectation.expect;
