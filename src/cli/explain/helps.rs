@@ -8,6 +8,8 @@ use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::tr;
 use engine::rerun::{Evidence, HarmKind, Rerun};
 
+const MAX_CHANGE_WIDTH: usize = 40;
+
 /// Adds at most `max_rows` changes that made a difference, and one line for all others.
 pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
     let Hindsight { original, helps, harmful, .. } = hindsight;
@@ -15,14 +17,14 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         return;
     }
     let mut table = Table::new([
-        Column::narrow(tr!("change (--set)", "改动（--set）"), 30),
-        Column::right(tr!("outage", "不可用")),
+        Column::fixed(tr!("change (--set)", "改动（--set）")),
+        Column::right(tr!("downtime", "不可用")),
         Column::right(tr!("lost writes", "丢失写入")),
         Column::right(tr!("longest gap", "最长间隔")),
     ]);
     table.row(row(Cell::new(Tone::Dim, tr!("none", "无")), original));
     for help in helps.iter().take(max_rows) {
-        table.row(row(Cell::new(Tone::Accent, settings(&help.change)), &help.run));
+        add_change(&mut table, Tone::Accent, &help.change, &help.run);
         if !has_column(help.gain, &[original, &help.run]) {
             table.note(tr!("{}.", "{}。", gain_text(hindsight, help)));
         }
@@ -32,7 +34,7 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         }
     }
     for (change, run, kind) in harmful.iter().take(max_rows.saturating_sub(helps.len())) {
-        table.row(row(settings(change).into(), run));
+        add_change(&mut table, Tone::Plain, change, run);
         if !has_column(*kind, &[run]) {
             table.note(tr!("{}.", "{}。", comparison(*kind, original, run)));
         }
@@ -52,6 +54,20 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         report.table(table);
     }
     add_other_changes(report, hindsight, hidden);
+}
+
+/// The settings that do not fit into the first cell follow below it.
+fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun) {
+    let mut settings = settings(change).into_iter().peekable();
+    let mut cell = settings.next().unwrap_or_default();
+    while let Some(next) = settings.next_if(|next| cell.len() + next.len() < MAX_CHANGE_WIDTH) {
+        cell = format!("{cell} {next}");
+    }
+    table.row(row(Cell::new(tone, cell), run));
+    let rest = Vec::from_iter(settings).join(" ");
+    if !rest.is_empty() {
+        table.note(tr!("with {rest}", "以及 {rest}"));
+    }
 }
 
 fn row(change: Cell, run: &Rerun) -> [Cell; 4] {
@@ -84,7 +100,8 @@ fn add_other_changes(report: &mut Report, hindsight: &Hindsight, hidden_rows: us
             (tr!("Not tried", "没有试"), untried),
         ];
         for (title, changes) in lists.iter().filter(|(_, changes)| !changes.is_empty()) {
-            let changes = Vec::from_iter(changes.iter().map(settings)).join(", ");
+            let changes =
+                Vec::from_iter(changes.iter().map(|it| settings(it).join(" "))).join(", ");
             report.item(tr!("{title}: {changes}", "{title}：{changes}"));
         }
         return;
@@ -110,7 +127,6 @@ fn add_other_changes(report: &mut Report, hindsight: &Hindsight, hidden_rows: us
     }
 }
 
-fn settings(change: &Change) -> String {
-    let settings = change.settings.iter();
-    Vec::from_iter(settings.map(|it| format!("{}={}", it.key, shell_quote(&it.value)))).join(" ")
+fn settings(change: &Change) -> Vec<String> {
+    change.settings.iter().map(|it| format!("{}={}", it.key, shell_quote(&it.value))).collect()
 }

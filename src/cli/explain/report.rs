@@ -13,7 +13,7 @@ use engine::check::first_rejection;
 use engine::world::World;
 
 /// The lines that the story should leave for a table with two changes, and for the last line.
-const ROOM_FOR_RERUNS: usize = 11;
+const ROOM_FOR_RERUNS: usize = 13;
 
 /// Returns the part that needs no further runs.
 pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
@@ -58,6 +58,7 @@ pub(super) fn with_findings(
         let mut report = story.clone();
         if let Some(reruns) = &found.reruns {
             reruns.add_readiness(&mut report, run.world);
+            report.blank();
             reruns.add_causes(&mut report, run.world);
             if let Some(hindsight) = hindsight {
                 helps::add(&mut report, hindsight, max_rows);

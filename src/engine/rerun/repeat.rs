@@ -74,7 +74,7 @@ impl Rerun {
             _ => false,
         };
         let errors = w.trace.events.iter().filter(is_error).count();
-        let longest_gap = ledger::longest_gaps(w).filter_map(|(_, gap)| gap).max();
+        let longest_gap = longest_gap(w);
         Rerun { harm: Harm::of(w, &outcome.book, length), longest_gap, faults, errors }
     }
 
@@ -93,6 +93,13 @@ impl Rerun {
             && faults.iter().zip(&original.faults).all(is_same)
             && self.errors <= original.errors
     }
+}
+
+/// A client that is tied to one node only counts if there is no other, because it cannot recover.
+fn longest_gap(w: &World) -> Option<Dur> {
+    let follows_master = |host| w.client(host).is_none_or(|client| client.app().is_some());
+    let gaps = ledger::longest_gaps(w).filter_map(|(host, gap)| Some((follows_master(host), gap?)));
+    gaps.max().map(|(_, gap)| gap)
 }
 
 /// Returns the master that a node followed when it first had a role after time zero.
