@@ -80,7 +80,8 @@ impl ExplainArgs {
         let mut victims = Victim::all(w);
         let wants_all = matches!(self.format, Format::Json) || output::report().is_verbose();
         if !wants_all {
-            victims.retain(|victim| ending.has_problems() && matches!(victim, Victim::Master(_)));
+            let has_lasting_problem = ending.has_problems() && !ending.is_settling();
+            victims.retain(|victim| has_lasting_problem && matches!(victim, Victim::Master(_)));
         }
         victims
     }
