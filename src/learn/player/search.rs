@@ -61,7 +61,10 @@ impl Keywords {
         if self.names.iter().any(|name| name == query) {
             return Some(EXACT);
         }
-        let mut rank = EXACT + 1;
+        if query.len() > 1 && self.names.iter().any(|name| name.starts_with(query)) {
+            return Some(EXACT + 1);
+        }
+        let mut rank = EXACT + 2;
         for word in query {
             let singular = word.strip_suffix('s').filter(|rest| rest.len() > 2).unwrap_or(word);
             let in_topics = rank_in(&self.topics, singular).map(|rank| rank + TOPIC_PENALTY);

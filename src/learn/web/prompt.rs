@@ -75,9 +75,9 @@ impl Session {
         })
     }
 
-    fn program_reply(&self, word: ProgramWord, line: &str) -> Value {
+    fn program_reply(&self, command: ProgramWord, line: &str) -> Value {
         let lang = self.lang;
-        match word {
+        match command {
             ProgramWord::Lessons => json!({"lessons": true}),
             ProgramWord::Sandbox(name) => json!({"open": name}),
             ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != lang}),
