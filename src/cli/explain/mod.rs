@@ -2,7 +2,7 @@
 //!
 //! `report` lays the text out, beginning with the `answer`. `cluster` and `sentinel` add the
 //! details of `-v`, and `json` has the same details for programs. `investigation` starts further
-//! runs: `reruns` tries the changes that `helps` lists, and `plan` rehearses the way out of trouble.
+//! runs: `reruns` tries the changes that `helps` lists, and `plan` rehearses a repair.
 
 mod answer;
 mod bug_report;

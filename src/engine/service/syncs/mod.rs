@@ -120,10 +120,4 @@ impl Syncs {
         };
         self.gaps.iter().filter(is_full).map(|(_, gap)| gap.length()).max().unwrap_or_default()
     }
-
-    /// Returns the time out of sync in which a replica was at a moment.
-    pub fn gap_at(&self, replica: HostId, at: SimTime) -> Option<Span> {
-        let own = self.gaps.iter().filter(|(host, _)| *host == replica);
-        own.map(|(_, gap)| *gap).find(|gap| gap.from < at && at < gap.to)
-    }
 }
