@@ -48,7 +48,7 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let mut columns =
         vec![Column::right(tr!("from", "开始")), Column::right(tr!("lasted", "时长"))];
     if w.is_cluster() {
-        columns.push(Column::right(tr!("slots", "槽")));
+        columns.push(Column::right(tr!("slots down", "不可用的槽")));
     }
     let last_column = columns.len();
     columns.push(Column::left(tr!("cause", "原因")));
@@ -74,7 +74,7 @@ fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
     outages.sort_by_key(|outage| rank(outage.span));
     let mut rows = Vec::new();
     for outage in outages.iter().take(most) {
-        let cause = story(w, outage, &summary.failovers);
+        let cause = story(w, outage);
         rows.push(OutageRow { span: outage.span, slots: extent(outage), cause });
     }
     for time in summary.account.splits() {

@@ -129,10 +129,10 @@ pub(crate) fn describe_setback(setback: Setback) -> String {
         Setback::Unconfirmed => {
             tr!("too few replicas confirmed the writes", "确认写入的从节点不够")
         }
-        Setback::Waited => tr!("mostly waiting for replies", "大多是等不到回复"),
+        Setback::Waited => tr!("most requests got no reply", "大多数请求等不到回复"),
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
         }
-        Setback::Failed => tr!("mostly errors", "大多是收到错误"),
+        Setback::Failed => tr!("most requests got an error", "大多数请求收到错误"),
     }
 }

@@ -1,37 +1,28 @@
 //! The story of an outage: what was wrong with which masters.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
     describe_setback, outages_sentence, split_sentence, stalls_sentence, stuck_sentence,
     why_on_replica, why_stuck,
 };
-use super::recap::{KeyMoment, Recap};
 use crate::support::report::{abbreviated_names, counted};
-use engine::base::{Dur, tr};
-use engine::service::{MIN_OUTAGE, Outage, Reason, Refusal};
+use engine::base::tr;
+use engine::service::{Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
-/// A sentinel sees within this time that the replica has become a master.
-const PROMOTION_DELAY: Dur = Dur::secs(2);
 
-/// Says what caused an outage, and which of the `failovers` took place in it.
-pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
+/// Says what caused an outage.
+pub(crate) fn story(w: &World, outage: &Outage) -> String {
     let mut grounds = grounds(w, outage);
-    let own = failovers_in(w, outage, &grounds, failovers);
-    let mut moments = Vec::from_iter(describe_failovers(w, &own, &grounds));
     let left_out = grounds.len().saturating_sub(MAX_REASONS);
     keep_longest(&mut grounds);
-    for ground in &grounds {
-        moments.push(KeyMoment { at: ground.began, text: describe_ground(w, outage, ground) });
-    }
-    moments.sort_by_key(|moment| moment.at);
-    let mut clauses = Vec::from_iter(moments.into_iter().map(|moment| moment.text));
+    let mut clauses = Vec::from_iter(grounds.iter().map(|it| describe_ground(w, outage, it)));
     if left_out > 0 {
         let others = counted(left_out, "briefer cause", "个较短的原因");
         clauses.push(tr!("and {others}", "另有 {others}"));
@@ -46,58 +37,25 @@ fn keep_longest(grounds: &mut Vec<Ground>) {
     grounds.sort_by_key(|ground| ground.began);
 }
 
-/// Names one failover, or counts several, at the time of the last promotion.
-fn describe_failovers(w: &World, failovers: &[&Recap], grounds: &[Ground]) -> Option<KeyMoment> {
-    let last = failovers.last()?;
-    let promoted = last.milestones.promoted?;
-    let successor = w.host(last.successor.as_ref()?)?;
-    let as_master = grounds.iter().filter(|it| it.masters == [successor]).map(|it| it.began);
-    let at = as_master.filter(|&at| promoted <= at + PROMOTION_DELAY).fold(promoted, Ord::min);
-    let text = match failovers {
-        [only] => only.replacement()?,
-        _ => counted(failovers.len(), "failover", "次故障转移"),
-    };
-    Some(KeyMoment { at, text })
-}
-
-/// Returns the failovers whose promotion is part of an outage.
-fn failovers_in<'a>(
-    w: &World,
-    outage: &Outage,
-    grounds: &[Ground],
-    failovers: &'a [Recap],
-) -> Vec<&'a Recap> {
-    let masters = Vec::from_iter(grounds.iter().flat_map(|ground| &ground.masters));
-    let is_concerned = |name: &String| w.host(name).is_some_and(|host| masters.contains(&&host));
-    let mut own = Vec::new();
-    for recap in failovers.iter().filter(|recap| recap.outage == Some(outage.span)) {
-        // A handover in another shard only adds some milliseconds to its outage.
-        if !is_concerned(&recap.master) && !recap.successor.as_ref().is_some_and(is_concerned) {
-            continue;
-        }
-        // The old master may have come back and ended the outage before that.
-        if recap.milestones.promoted.is_some_and(|at| at <= outage.span.to + MIN_OUTAGE) {
-            own.push(recap);
-        }
-    }
-    own
-}
-
 fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
     match ground.backdrop {
         Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
-        None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
-            describe_cuts(w, outage)
-        }
+        None if ground.reason == Reason::CutOff => describe_cuts(w, outage, &ground.masters),
         None => describe_reason(w, ground.reason, &ground.masters),
     }
 }
 
-/// Says which clients could not reach which masters.
-fn describe_cuts(w: &World, outage: &Outage) -> String {
-    let mut groups: BTreeMap<&BTreeSet<HostId>, Vec<HostId>> = BTreeMap::new();
-    for (&client, masters) in &outage.out_of_reach {
-        groups.entry(masters).or_default().push(client);
+/// Says which clients could not reach which of these masters.
+fn describe_cuts(w: &World, outage: &Outage, masters: &[HostId]) -> String {
+    let mut groups: BTreeMap<Vec<&HostId>, Vec<HostId>> = BTreeMap::new();
+    for (&client, out_of_reach) in &outage.out_of_reach {
+        let masters = Vec::from_iter(out_of_reach.iter().filter(|it| masters.contains(it)));
+        if !masters.is_empty() {
+            groups.entry(masters).or_default().push(client);
+        }
+    }
+    if groups.is_empty() {
+        return describe_reason(w, Reason::CutOff, masters);
     }
     let mut clauses = Vec::new();
     for (masters, clients) in groups.into_iter().take(MAX_REASONS) {
@@ -166,7 +124,10 @@ fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
         ),
         Reason::Refuses(refusal) => describe_refusal(refusal, &masters, was),
         Reason::Unannounced => {
-            tr!("no sentinel in reach named {masters}", "连得上的哨兵都没有指向 {masters}")
+            tr!(
+                "no reachable sentinel sent clients to {masters}",
+                "连得上的哨兵都没有指向 {masters}"
+            )
         }
     }
 }

@@ -138,7 +138,7 @@ impl<'a> Ending<'a> {
         if (!has_cause || report.is_verbose())
             && let Some(stall) = diagnosis.stall_text(w, &self.directory)
         {
-            report.item(stall);
+            report.text(tr!("The failover is stuck: {stall}.", "故障转移卡住了：{stall}。"));
         }
         add_causes(report, &explained);
         report.blank();

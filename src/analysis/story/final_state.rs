@@ -52,6 +52,7 @@ pub(super) fn server_facts(
     for problem in &diagnosis.problems {
         let is_told_otherwise = match problem.kind {
             ProblemKind::CutOff | ProblemKind::OutOfSync => true,
+            ProblemKind::TwoMasters => !diagnosis.service.is_split(),
             ProblemKind::LostMaster => problem.nodes.iter().all(is_named),
             ProblemKind::Refusing(error) => {
                 error.starts_with("CLUSTERDOWN") && has(ProblemKind::LostMaster)
@@ -147,6 +148,14 @@ fn master_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
     }
 
     let mut facts = Vec::new();
+    if !service.cut_off_rivals.is_empty() {
+        let acts = if service.cut_off_rivals.len() == 1 { "acts" } else { "act" };
+        let old = names(w, &service.cut_off_rivals);
+        facts.push(tr!(
+            "{old} still {acts} as a master, out of the clients' reach",
+            "{old} 仍以主节点身份运行，但客户端连不上"
+        ));
+    }
     if !replaced.is_empty() {
         let claim = if replaced.len() == 1 { "claims" } else { "claim" };
         let replaced = names(w, &replaced);

@@ -13,7 +13,7 @@ const MAX_CHANGE_WIDTH: usize = 40;
 /// Adds at most `max_rows` changes that made a difference, and one line for all others.
 pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
     let Hindsight { original, helps, harmful, .. } = hindsight;
-    if hindsight.tried() == 0 {
+    if hindsight.tried() == 0 && !report.is_verbose() {
         return;
     }
     let mut table = Table::new([
@@ -66,7 +66,7 @@ fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun) {
     table.row(row(Cell::new(tone, cell), run));
     let rest = Vec::from_iter(settings).join(" ");
     if !rest.is_empty() {
-        table.note(tr!("with {rest}", "以及 {rest}"));
+        table.note(tr!("together with {rest}", "同时设置 {rest}"));
     }
 }
 

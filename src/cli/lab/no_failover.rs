@@ -34,7 +34,7 @@ pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> Error 
             Some(outage) => error!(
                 "no run recovers, so there is nothing to compare: {}",
                 "每次运行都没有恢复，所以无法比较不可用时间：{}",
-                story(&world, outage, &[])
+                story(&world, outage)
             ),
             None => error!(
                 "no replica took over in any run: the scenario must lose a master",

@@ -8,6 +8,7 @@ use super::{checks, event_list, writes::Writes};
 use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::summary::Summary;
 use crate::cli::notes::{add_misses, add_notes, title};
+use crate::cli::output::MAX_LINES;
 use crate::cli::servers::add_mishaps;
 use crate::cli::{causes, outages, output};
 use crate::lab::report::course::{self, Course};
@@ -28,9 +29,8 @@ const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_CHART: usize = 6;
 /// Faults and commands get this many lines even if the report then needs more than one screen.
 const MAX_FAULT_LINES: usize = 14;
-/// A report that is still longer than this keeps fewer of them. Below the minimum, it first drops
-/// the table of outages and the sentences about replication.
-const MAX_LINES: usize = 30;
+/// A report that is still longer than [`MAX_LINES`] keeps fewer of them. Below this minimum, it
+/// first drops the table of outages and the sentences about replication.
 const MIN_FAULT_LINES: usize = 6;
 /// The number of reasons why a deployment does not form, without `-v`.
 const MAX_CONDITIONS: usize = 3;

@@ -119,7 +119,7 @@ impl RecoveryFeed {
         for outage in &account.outages {
             if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
                 let length = outage.span.length().readable();
-                let story = explain::outage::story(w, outage, &[]);
+                let story = explain::outage::story(w, outage);
                 let text = tr!(
                     "writes are back (outage: {length}; {story})",
                     "写入恢复（不可用时间 {length}；{story}）"

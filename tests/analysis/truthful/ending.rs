@@ -26,7 +26,8 @@ const CLIENT_WINDOW: Dur = Dur::secs(2);
 
 // The ways in which a report can say something, separated by `|`.
 const OUT_OF_SYNC: &str = "still syncing|not in sync|still follow";
-const TWO_MASTERS: &str = "masters at the same time|second master|masters too|still claim";
+const TWO_MASTERS: &str =
+    "masters at the same time|second master|masters too|still claim|still act";
 const DISAGREEMENT: &str = "disagree|outdated view|are cut|not all nodes know|new id";
 
 type FactTest = fn(&Fact) -> bool;
