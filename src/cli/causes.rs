@@ -42,9 +42,9 @@ pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     losses.sort_by_key(|lost| lost.ack_times());
     let mut table = Table::new([
         Column::right(tr!("lost", "丢失")),
-        Column::fixed(tr!("acknowledged", "确认时间")),
+        Column::fixed(tr!("acknowledged at", "确认时间")),
         Column::fixed(tr!("by", "确认者")),
-        Column::right(tr!("at", "时间")),
+        Column::right(tr!("then", "随后")),
         Column::left(tr!("what happened", "发生了什么")),
     ]);
     for lost in &losses {

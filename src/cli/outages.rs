@@ -17,7 +17,7 @@ use engine::service::{Account, MIN_OUTAGE, Outage, Reason, Span};
 use engine::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
-pub(super) const MAX_ROWS: usize = 3;
+const MAX_ROWS: usize = 3;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
 
@@ -102,7 +102,7 @@ fn extent(outage: &Outage) -> String {
     let common = times.first().filter(|&&(_, time)| time * 10 >= outage.span.length());
     let usual = number(usual);
     match most.or(common) {
-        Some(&(other, _)) => tr!("{usual}, at times {}", "{usual}，一度 {}", number(other)),
+        Some(&(other, _)) => tr!("{usual}, sometimes {}", "{usual}，一度 {}", number(other)),
         None => usual,
     }
 }

@@ -90,26 +90,26 @@ impl Advice {
             Some(time) => {
                 let time = Seconds::of(time);
                 tr!(
-                    "Left alone, it accepts writes again within {time}.",
+                    "Without a repair, it accepts writes again within {time}.",
                     "即使不干预，它也会在 {time} 内恢复写入。"
                 )
             }
             None if self.idle.was_ever_writable => tr!(
-                "Left alone, it recovers in some simulations, and not in others.",
+                "Without a repair, it recovers in some simulations, and not in others.",
                 "如果不干预，它在有的模拟中能恢复，在有的模拟中不能。"
             ),
             None if self.idle.standing == Standing::Split => tr!(
-                "Left alone, the masters go on accepting writes (simulated for {patience}).",
-                "如果不干预，这些主节点会一直接受写入（模拟了 {patience}）。"
+                "Without a repair, the masters go on accepting writes (simulated for another {patience}).",
+                "如果不干预，这些主节点会一直接受写入（又模拟了 {patience}）。"
             ),
             None => match gate.map(Gate::failure) {
                 Some(why) => tr!(
-                    "Left alone, it does not recover: {why} (simulated for {patience}).",
-                    "如果不干预，它不会恢复：{why}（模拟了 {patience}）。"
+                    "Without a repair, it does not recover: {why} (simulated for another {patience}).",
+                    "如果不干预，它不会恢复：{why}（又模拟了 {patience}）。"
                 ),
                 None => tr!(
-                    "Left alone, it does not recover (simulated for {patience}).",
-                    "如果不干预，它不会恢复（模拟了 {patience}）。"
+                    "Without a repair, it does not recover (simulated for another {patience}).",
+                    "如果不干预，它不会恢复（又模拟了 {patience}）。"
                 ),
             },
         })
@@ -389,7 +389,7 @@ fn describe_loss(outcome: &RehearsalOutcome, directory: &Directory) -> Option<St
         ),
         Some(lost) => {
             let writes = counted(lost, "acknowledged write", "次已确认的写入");
-            tr!("It loses up to {writes}.", "最多丢失 {writes}。")
+            tr!("This plan loses up to {writes}.", "此方案最多丢失 {writes}。")
         }
         None if losers.is_empty() => return None,
         None => tr!(

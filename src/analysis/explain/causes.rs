@@ -33,13 +33,17 @@ fn is_same_step(a: &Entry, b: &Entry) -> bool {
     a.step_index.is_some() && a.step_index == b.step_index
 }
 
+fn are_alike(a: &Entry, b: &Entry) -> bool {
+    a.kind == b.kind && a.kind != FaultKind::Command && (a.from, a.until) == (b.from, b.until)
+}
+
 /// Lists faults, as in "the partition at 2 s and the kill of n1 at 3 s". A step that acts
-/// several times is named as a whole.
+/// several times is named as a whole, and so are simultaneous faults of one kind.
 pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
     let mut faults = faults.to_vec();
     faults.sort_by_key(|fault| (fault.step, fault.step_index));
     let mut names = Vec::new();
-    for step in faults.chunk_by(|a, b| is_same_step(a, b)) {
+    for step in faults.chunk_by(|a, b| is_same_step(a, b) || are_alike(a, b)) {
         let (first, last) = (step[0], step[step.len() - 1]);
         if step.iter().all(|fault| fault.node == first.node && fault.from == first.from) {
             names.push(describe_fault(w, last));

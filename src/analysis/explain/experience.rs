@@ -1,8 +1,10 @@
 //! What a run was like apart from its failovers: requests, replication, stale reads and the work of
 //! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
 
+use super::outage::names;
 use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
 use engine::base::{Dur, Histogram, tr};
+use engine::check::ledger::clients;
 use engine::service::Span;
 use engine::service::syncs::{SyncCause, Syncs};
 use engine::trace::{Fact, HostId};
@@ -159,12 +161,18 @@ impl Experience {
     }
 
     /// Says how many requests failed, and how long the others took. `None` without requests.
-    pub fn request_sentence(&self) -> Option<String> {
-        (self.requests() > 0).then(|| self.with_latencies(self.failure_sentence()))
+    pub fn request_sentence(&self, w: &World) -> Option<String> {
+        (self.requests() > 0).then(|| self.with_latencies(self.failure_sentence(w)))
     }
 
-    fn failure_sentence(&self) -> String {
-        let all = counted(self.requests(), "request", "个请求");
+    fn failure_sentence(&self, w: &World) -> String {
+        let mut all = counted(self.requests(), "request", "个请求");
+        // Only the requests of applications are counted.
+        if clients(w).any(|(_, client)| !client.writes.is_empty()) {
+            let apps = clients(w).filter(|(_, client)| client.app().is_some());
+            let apps = names(w, &Vec::from_iter(apps.map(|(host, _)| host)));
+            all = tr!("{all} from {apps}", "{apps} 的 {all}");
+        }
         if self.total.failed == 0 {
             return tr!("None of {all} failed.", "{all}全部成功。");
         }

@@ -85,7 +85,7 @@ pub(crate) fn why_stuck(w: &World, clients: &[HostId], setback: Setback) -> Stri
     let clients = names(w, clients);
     let setback = describe_setback(setback);
     tr!(
-        "Even while the servers were ready, {clients} could not write: {setback}.",
+        "{clients} could not write even while the servers accepted writes: {setback}.",
         "即使服务器可以接受写入，{clients} 也写不进去：{setback}。"
     )
 }

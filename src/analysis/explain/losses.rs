@@ -95,7 +95,7 @@ pub(crate) fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String
     let sync = removal(w, loss).filter(|removal| removal.is_by_sync);
     let copy = match (sync, loss.copy_on.map(|node| w.names.host_name(node))) {
         (Some(_), Some(node)) => {
-            Some(tr!("a full sync erased the copy on {node}", "全量同步清除了 {node} 上的副本"))
+            Some(tr!("a full sync erased them on {node}", "全量同步把它们从 {node} 上清除"))
         }
         (Some(sync), None) => {
             let node = w.names.host_name(sync.node);

@@ -44,7 +44,7 @@ impl Recap {
             });
         }
         if let Some(length) = self.aftermath() {
-            let note = tr!("writes are not back yet", "写入仍未恢复");
+            let note = tr!("clients still cannot write", "客户端仍无法写入");
             rows.push(PhaseRow { name: tr!("after promotion", "提升之后"), length, note });
         }
         rows.extend(self.first_write_row());
@@ -54,10 +54,10 @@ impl Recap {
     /// Returns the client's part: from the end of the outage to its first write.
     fn first_write_row(&self) -> Option<PhaseRow> {
         let client = self.client.as_ref()?;
-        let new = self.successor.as_ref()?;
+        self.successor.as_ref()?;
         let served = self.milestones.promoted.max(self.outage.map(|outage| outage.to))?;
         let write = self.milestones.writable.filter(|&write| write > served)?;
-        let note = tr!("then {client} reaches {new}", "随后 {client} 写入 {new}");
+        let note = tr!("by {client}, after the outage", "中断结束后，{client} 写入成功");
         Some(PhaseRow {
             name: Phase::FirstWrite.name().to_string(),
             length: write.since(served),

@@ -35,7 +35,7 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
         HarmKind::Downtime => tr!("Outage: {new}, not {old}", "不可用：{new}（原为 {old}）"),
         HarmKind::StuckClient => {
             let (old, new) = (gap_text(original), gap_text(changed));
-            tr!("Longest gap: {new}, not {old}", "最长间隔：{new}（原为 {old}）")
+            tr!("Longest gap: {new}, not {old}", "最长中断：{new}（原为 {old}）")
         }
         HarmKind::OutOfSync => tr!(
             "A replica is out of sync for {new}, not {old}",
@@ -110,7 +110,7 @@ pub(crate) fn gap_text(run: &Rerun) -> String {
 
 /// Runs without an `end` give up at different times, so such figures would not compare.
 pub(crate) fn endless() -> String {
-    tr!("to the end", "直到结束")
+    tr!("endless", "不恢复")
 }
 
 pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {

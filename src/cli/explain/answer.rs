@@ -23,6 +23,7 @@ use engine::world::{World, unsimulated};
 const MAX_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
 const MAX_MOMENTS: usize = 6;
+const MOMENTS_BESIDE_PLAN: usize = 4;
 /// The number of remarks on a failover without `-v`.
 const MAX_REMARKS: usize = 2;
 
@@ -56,7 +57,12 @@ pub(super) fn add(
             add_obstacles(report, w, slowest);
         }
         Some(slowest) if !ending.is_alarming() => add_obstacles(report, w, slowest),
-        None if summary.lost.len() <= 1 || report.is_verbose() => add_moments(report, w, summary),
+        Some(slowest) if !ending.needs_plan() => add_causes(report, summary, slowest),
+        None if report.is_verbose() => add_moments(report, w, summary, usize::MAX),
+        None if summary.lost.len() <= 1 => {
+            let most = if ending.is_alarming() { MOMENTS_BESIDE_PLAN } else { MAX_MOMENTS };
+            add_moments(report, w, summary, most);
+        }
         _ => {}
     }
     report.blank();
@@ -116,13 +122,7 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
                 recap.sentence(),
             ]);
         }
-        // Unless it is cut short, the table of outages has the failovers that ended one.
-        let rows = summary.account.outages.len() + summary.account.splits().count();
-        let needs_all = report.is_verbose() || rows > outages::MAX_ROWS;
-        let ended_outage = |recap: &Recap| recap.outage.is_some() && recap.aftermath().is_none();
-        if needs_all || !summary.failovers.iter().all(ended_outage) {
-            report.table(table);
-        }
+        report.table(table);
         let new = slowest.successor.as_deref().unwrap_or_default();
         report.heading(tr!(
             "The slowest, from {} to {new}:",
@@ -204,9 +204,8 @@ fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTim
 }
 
 /// Tells the story of a run in which no replica was promoted.
-fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
-    let most = if report.is_verbose() { usize::MAX } else { MAX_MOMENTS };
-    report.table(RunStory::of(w, summary).table(most, most));
+fn add_moments(report: &mut Report, w: &World, summary: &Summary, most: usize) {
+    report.table(RunStory::of(w, summary).table(most, most.max(MAX_MOMENTS)));
     if let Some(restart) = summary.restarts.iter().find(|it| summary.was_found_down(it)) {
         add_obstacles_at(report, w, &restart.master, just_before(restart.to));
     }

@@ -18,9 +18,9 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
     }
     let mut table = Table::new([
         Column::fixed(tr!("change (--set)", "改动（--set）")),
-        Column::right(tr!("downtime", "不可用")),
+        Column::right(tr!("outage", "不可用")),
         Column::right(tr!("lost writes", "丢失写入")),
-        Column::right(tr!("longest gap", "最长间隔")),
+        Column::right(tr!("longest gap", "最长中断")),
     ]);
     table.row(row(Cell::new(Tone::Dim, tr!("none", "无")), original));
     for help in helps.iter().take(max_rows) {
@@ -32,6 +32,9 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         for sentence in drawback_sentences(hindsight, help).into_iter().take(most) {
             table.note(sentence);
         }
+    }
+    if !harmful.is_empty() && max_rows > helps.len() {
+        table.row([Cell::new(Tone::Dim, tr!("These make it worse:", "以下改动反而更糟："))]);
     }
     for (change, run, kind) in harmful.iter().take(max_rows.saturating_sub(helps.len())) {
         add_change(&mut table, Tone::Plain, change, run);
@@ -66,7 +69,7 @@ fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun) {
     table.row(row(Cell::new(tone, cell), run));
     let rest = Vec::from_iter(settings).join(" ");
     if !rest.is_empty() {
-        table.note(tr!("together with {rest}", "同时设置 {rest}"));
+        table.note(tr!("This row also sets {rest}.", "这一行还设置了 {rest}。"));
     }
 }
 

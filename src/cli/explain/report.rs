@@ -106,8 +106,8 @@ fn add_footer(
         report.aside(notes::title(scenario, scenario.seed));
     } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
         report.aside(tr!(
-            "Details: -v. To watch the plan: --save FILE",
-            "详情：-v。要观看演练：--save FILE"
+            "Details: -v. To save the plan as a scenario for `play`: --save FILE",
+            "详情：-v。把方案存成场景，供 `play` 回放：--save FILE"
         ));
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));

@@ -48,9 +48,11 @@ impl Reruns {
     pub fn add_causes(&self, report: &mut Report, w: &World) {
         let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
         let mut groups: Vec<(String, Vec<String>)> = Vec::new();
+        let lasting = harm_noun(HarmKind::NoRecovery);
         for (&kind, faults) in &causes.0 {
             let faults = describe_faults(w, &Vec::from_iter(faults));
             match groups.iter_mut().find(|(known, _)| *known == faults) {
+                Some((_, harms)) if kind == HarmKind::Downtime && harms.contains(&lasting) => {}
                 Some((_, harms)) => harms.push(harm_noun(kind)),
                 None => groups.push((faults, vec![harm_noun(kind)])),
             }
@@ -75,8 +77,8 @@ impl Reruns {
             parts.push(counted(hindsight.untried.len(), "change", "项改动"));
         }
         if !hindsight.helps.is_empty() && hindsight.drills_done < hindsight.drills {
-            let faults = hindsight.drills - hindsight.drills_done;
-            parts.push(counted(faults, "other fault", "种其他故障"));
+            let tests = counted(hindsight.drills - hindsight.drills_done, "test", "项");
+            parts.push(tr!("{tests} for drawbacks", "{tests}副作用测试"));
         }
         if parts.is_empty() {
             parts.push(tr!("some tests", "部分测试"));
@@ -157,7 +159,7 @@ impl Reruns {
 
 fn harm_noun(kind: HarmKind) -> String {
     match kind {
-        HarmKind::NoRecovery => tr!("the outage that does not end", "无法恢复"),
+        HarmKind::NoRecovery => tr!("the lasting outage", "无法恢复"),
         HarmKind::LostData => tr!("the lost data", "数据丢失"),
         HarmKind::LostWrites => tr!("the lost writes", "写入丢失"),
         HarmKind::StuckClient => tr!("the stuck client", "客户端卡住"),

@@ -101,7 +101,7 @@ fn is_expectation(verdict: &Verdict) -> bool {
 }
 
 /// Adds the failed checks, or a line that says that all have passed.
-pub(super) fn add_result(report: &mut Report, outcome: &Outcome) {
+pub(super) fn add_result(report: &mut Report, outcome: &Outcome, has_losses: bool) {
     let mut failures: Vec<String> = Vec::new();
     for result in outcome.invariants.iter().filter(|result| !result.is_ok()) {
         let result = if result.invariant.is_about_formats() && !result.is_expected {
@@ -122,11 +122,11 @@ pub(super) fn add_result(report: &mut Report, outcome: &Outcome) {
         report.paragraph(Tone::Bad, tr!("{others} failed too.", "另有 {others}失败。"));
     }
     if failures.is_empty() {
-        add_success(report, outcome);
+        add_success(report, outcome, has_losses);
     }
 }
 
-fn add_success(report: &mut Report, outcome: &Outcome) {
+fn add_success(report: &mut Report, outcome: &Outcome, has_losses: bool) {
     if outcome.is_stopped {
         let text = tr!(
             "Stopped early. No check has failed so far.",
@@ -141,6 +141,9 @@ fn add_success(report: &mut Report, outcome: &Outcome) {
     }
     let expectations = outcome.verdicts.iter().filter(|v| is_expectation(v)).count();
     let mut text = describe_success(expectations, known.len());
+    if has_losses && known.is_empty() {
+        text = tr!("{text}; the invariants allow lost writes", "{text}；不变量允许写入丢失");
+    }
     let unchecked = unchecked(report, outcome).join(&tr!(", ", "、"));
     if !unchecked.is_empty() {
         text = tr!("{text} (not checked: {unchecked})", "{text}（未检查：{unchecked}）");

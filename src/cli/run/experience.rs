@@ -41,7 +41,7 @@ pub(super) fn chart(
     })?;
     let experience = Experience::of(w);
     let plot = course::plot(&[(String::new(), &[course])], experience.has_notable_lag());
-    let caption = experience.request_sentence().unwrap_or_default();
+    let caption = experience.request_sentence(w).unwrap_or_default();
     Ok(Chart { title, subtitle, caption, plot }
         .svg_with_footer(&origin(w.seed, source).with_command()))
 }

@@ -151,7 +151,7 @@ impl RunReport<'_> {
         outages::add_clients(&mut report, self.world, &self.summary);
         causes::add_losses(&mut report, self.world, &self.summary);
         self.ending.add_state(&mut report, &self.summary.lost);
-        checks::add_result(&mut report, self.outcome);
+        checks::add_result(&mut report, self.outcome, self.writes.has_losses());
         self.add_next_command(&mut report);
         report
     }
@@ -186,7 +186,7 @@ impl RunReport<'_> {
             "digest {digest:016x}, {events} in {time}, model {MODEL}",
             "摘要 {digest:016x}，{time} 内共 {events}，模型 {MODEL}"
         ));
-        checks::add_result(&mut report, self.outcome);
+        checks::add_result(&mut report, self.outcome, self.writes.has_losses());
         if self.can_rehearse() {
             report.aside(tr!("A repair plan:", "演练过的恢复方案："));
             report.command(format!("slotscope explain {}", self.arguments));
@@ -202,7 +202,7 @@ impl RunReport<'_> {
         if let Some(course) = course {
             course::add_to(report, &[course]);
         }
-        if has_room && let Some(sentence) = self.experience.request_sentence() {
+        if has_room && let Some(sentence) = self.experience.request_sentence(self.world) {
             report.text(sentence);
         }
     }

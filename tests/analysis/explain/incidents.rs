@@ -222,7 +222,7 @@ fn a_saved_rehearsal_ends_healthy_and_loses_what_the_plan_said() {
     assert_eq!(explained["advice"]["plans"][0]["lost_writes"], lost(&after) - lost(&before));
 
     let hindrances = explained["failovers"][0]["hindrances"].as_array().expect("a list");
-    let starts = ["a failover needs 2 of the 3", "the replica n4", "Left alone", "Plan:"];
+    let starts = ["a failover needs 2 of the 3", "the replica n4", "Without a repair", "Plan:"];
     assert_eq!(hindrances.len(), starts.len(), "{hindrances:?}");
     for (sentence, start) in hindrances.iter().zip(starts) {
         assert!(sentence.as_str().is_some_and(|text| text.starts_with(start)), "{sentence}");

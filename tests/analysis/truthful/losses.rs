@@ -110,7 +110,10 @@ impl LossJudge {
         if !covers_row(&|_| true) {
             return Err("the node acknowledged fewer writes");
         }
-        let copy = row.events.iter().find(|(_, text)| text.contains(" copy "));
+        let copy = row
+            .events
+            .iter()
+            .find(|(_, text)| text.contains(" copy ") || text.contains("erased them"));
         let copy_on = copy.and_then(|(_, text)| self.node_in(text));
         for (time, text) in row.events.iter().filter(|(time, _)| !time.is_empty()) {
             let fits = |at: SimTime| {
@@ -259,7 +262,7 @@ fn the_judge_notices_wrong_counts_times_and_nodes() {
         (" to 7.97 s", " to 9 s"),
         ("s  n1  ", "s  n3  "),
         ("n3 took over", "n2 took over"),
-        ("copy on n2", "copy on n1"),
+        ("erased them on n2", "erased them on n1"),
     ] {
         assert!(!judge.mistakes(&report.replace(right, wrong)).is_empty(), "{wrong}: {report}");
     }

@@ -73,7 +73,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
     user.enter("kill n1 n2");
     user.wait(7.0).sees("advise what to do").enter("advise");
     user.sees("Clients cannot write").sees("too few nodes agree that the master has");
-    user.sees("Left alone, it does not recover").sees("Do not start n1");
+    user.sees("Without a repair, it does not recover").sees("Do not start n1");
     let (typed, lost) = follow_plan(&mut user);
     assert!(typed.iter().any(|line| line == "n4> CLUSTER FAILOVER TAKEOVER"), "{typed:?}");
     assert!(lost > 0);
@@ -86,8 +86,8 @@ fn leads_sentinels_without_a_quorum_back_to_health() {
     user.open("sentinel/sandbox").wait(1.0);
     user.enter("kill n1 s1 s2");
     // The timeline says what is missing, and stays until the user asks.
-    user.until("quorum: 1 of 2").wait(30.0).sees_no("Left alone").sees("Type “advise”");
-    user.enter("advise").until("Left alone, it does not recover");
+    user.until("quorum: 1 of 2").wait(30.0).sees_no("Without a repair").sees("Type “advise”");
+    user.enter("advise").until("Without a repair, it does not recover");
     let (typed, lost) = follow_plan(&mut user);
     assert_eq!(lost, 0);
     assert!(typed.iter().any(|line| line == "start s1"), "{typed:?}");
@@ -98,7 +98,7 @@ fn leads_sentinels_without_a_quorum_back_to_health() {
 fn nobody_has_to_ask_once_an_outage_without_a_failover_is_overdue() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.wait(1.0).enter("n1> CONFIG SET min-replicas-to-write 2");
-    user.wait(5.0).sees_no("Left alone").until("Left alone, it does not recover");
+    user.wait(5.0).sees_no("Without a repair").until("Without a repair, it does not recover");
 }
 
 #[test]

@@ -46,7 +46,12 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote]) -> Recap {
         }
         None if cx.outcome == Outcome::Unfinished => attempt,
         None => {
-            let text = tr!("attempt of {}: {}", "{} 的尝试：{}", cx.name(cx.by), cx.outcome.text());
+            let text = tr!(
+                "the attempt by {} ends ({})",
+                "{} 的尝试结束（{}）",
+                cx.name(cx.by),
+                cx.outcome.text()
+            );
             Recap { ending: Some(KeyMoment { at: cx.ended, text }), ..attempt }
         }
     }

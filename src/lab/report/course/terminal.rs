@@ -9,7 +9,7 @@ use crate::support::report::{Report, fine_percent, wrap::padded, wrap::width};
 use engine::base::{Dur, tr};
 use engine::world::readings::Period;
 
-const MAX_COLUMNS: u64 = 56;
+const MAX_COLUMNS: u64 = 50;
 
 /// Adds the requests to a report, with one character for each step.
 pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
@@ -19,6 +19,7 @@ pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
     let total =
         Period::joined(&Vec::from_iter(courses.iter().map(|it| Period::joined(&it.periods))));
     let share = fine_percent(total.failed, total.succeeded + total.failed);
+    let share = tr!("{share} of all", "占 {share}");
     let mut rows = vec![
         SparkRow::with_peak(succeeded_title(), medians(&band.rates(|period| period.succeeded))),
         SparkRow { title: failed_title(), rates: medians(&failed), figure: share },
@@ -50,7 +51,7 @@ struct SparkRow {
 impl SparkRow {
     fn with_peak(title: String, rates: Vec<f64>) -> SparkRow {
         let most = Scale::Number.exact(peak(&rates).round());
-        SparkRow { title, rates, figure: format!("{most}/s") }
+        SparkRow { title, rates, figure: tr!("peak {most}/s", "峰值 {most}/s") }
     }
 }
 

@@ -49,7 +49,7 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option
     if study.is_comparison() {
         labels.push(String::new());
     }
-    let numbers = vec![tr!("trials", "试验次数"), tr!("median", "中位数"), tr!("worst", "最差")];
+    let numbers = vec![tr!("seen in", "出现次数"), tr!("median", "中位数"), tr!("worst", "最差")];
     let mut sheet = Sheet::new(labels, numbers);
     let lines = if study.is_comparison() {
         let (lines, omitted) = comparison_lines(study, conclusion, most.unwrap_or(usize::MAX));
@@ -107,7 +107,7 @@ pub(super) fn verdict_cell(study: &Study<'_>, row: &Row, side: &Side) -> (Tone, 
         Some(Verdict::Lower) => (Tone::Plain, tr!("lower", "更低")),
         Some(Verdict::Higher) => (Tone::Plain, tr!("higher", "更高")),
         Some(Verdict::CannotTell(Some(count))) if row.is_judged() && is_suspected() => {
-            (Tone::Warning, tr!("needs {}", "需要 {}", trials(count)))
+            (Tone::Warning, tr!("unsure: try {}", "不确定：请试 {}", trials(count)))
         }
         _ => Default::default(),
     }

@@ -77,9 +77,9 @@ impl Lower {
             return None;
         }
         let note = tr!(
-            "`{library}` gets one address, which follows the master at once and closes no \
-             connection; `endpoint` changes that",
-            "`{library}` 只连接一个地址，该地址立即跟随主节点，且不关闭已有连接；可用 `endpoint` 修改"
+            "`{library}` uses one address, like a DNS name, that moves to a new master at once; \
+             open connections stay with the old one (see `endpoint`)",
+            "`{library}` 只用一个地址（类似域名），它会立即指向新的主节点，已有连接仍留在旧主节点上（见 `endpoint`）"
         );
         if !self.notes.contains(&note) {
             self.notes.push(note);
