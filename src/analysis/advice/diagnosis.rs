@@ -57,6 +57,8 @@ pub(crate) enum ProblemKind {
     Strangers,
     /// The nodes, or the sentinels, have an outdated view.
     Outdated,
+    /// The nodes are sentinels that were told to forget the master.
+    NotMonitoring,
     OpenSlots,
     /// The nodes are sentinels in TILT mode.
     Tilt,

@@ -130,6 +130,12 @@ impl Problem {
                 "{nodes} have an outdated view",
                 "{nodes} 的视图已经过时"
             ),
+            ProblemKind::NotMonitoring => tr_plural!(
+                count,
+                "{nodes} does not monitor the master",
+                "{nodes} do not monitor the master",
+                "{nodes} 没有监控主节点"
+            ),
             ProblemKind::OpenSlots => {
                 let slots = first_ranges(&self.slots);
                 tr_plural!(

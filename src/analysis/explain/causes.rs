@@ -6,15 +6,13 @@
 use engine::world::journal::Miss;
 use std::collections::BTreeMap;
 
+use crate::analysis::story::operations::shorten_command;
 use crate::support::report::abbreviated_names;
 use engine::base::tr;
 use engine::rerun::HarmKind;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::plan::Action;
-
-/// The number of words by which a command is named.
-const COMMAND_WORDS: usize = 3;
 
 /// For each kind of harm, the entries of the journal that are to blame.
 #[derive(Clone, Debug, Default)]
@@ -97,15 +95,18 @@ fn describe_fault_of(w: &World, fault: &Entry, node: &str) -> String {
             tr!("redis-cli at {at}", "{at} 时运行的 redis-cli")
         }
         FaultKind::Command => {
-            let command = command_name(&fault.action);
+            let command = command_name(w, &fault.action);
             tr!("`{command}` on {node} at {at}", "{at} 时在 {node} 上执行的 `{command}`")
         }
     }
 }
 
-fn command_name(action: &Action) -> String {
-    let words = action.request().unwrap_or_default();
-    words[..words.len().min(COMMAND_WORDS)].join(" ")
+fn command_name(w: &World, action: &Action) -> String {
+    let mut words = Vec::new();
+    for word in action.request().unwrap_or_default() {
+        words.push(word.strip_prefix('{').and_then(|it| it.strip_suffix(".id}")).unwrap_or(word));
+    }
+    shorten_command(w, &words.join(" "))
 }
 
 /// Names the first step that hit nothing, and counts the others.

@@ -209,6 +209,7 @@ impl Recap {
             None if self.has_first_write => {
                 tr!("{new} gets its first write", "{new} 收到第一次写入")
             }
+            None if self.outage.is_some() => tr!("the outage ends", "中断结束"),
             None => tr!("{new} is ready for writes", "{new} 可以接受写入"),
         })
     }

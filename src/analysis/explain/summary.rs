@@ -267,7 +267,7 @@ impl Summary {
                 restart.ready.since(restart.from).readable()
             ),
             (restarts, _) => tr!(
-                "No failover took place, although masters were restarted {} times.",
+                "No failover took place, although there were {} restarts of masters.",
                 "没有发生故障转移，但主节点重启了 {} 次。",
                 restarts.len()
             ),

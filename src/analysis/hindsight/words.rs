@@ -28,7 +28,9 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
             )
         }
         HarmKind::NoRecovery => tr!("Writes recover. Outage: {new}", "写入得以恢复，不可用 {new}"),
-        HarmKind::LostData => tr!("Lost keys: {new}, not {old}", "丢失的键：{new}（原为 {old}）"),
+        HarmKind::LostData => {
+            tr!("Older keys lost: {new}, not {old}", "丢失的旧键：{new}（原为 {old}）")
+        }
         HarmKind::LostWrites => {
             tr!("Lost writes: {new}, not {old}", "丢失的写入：{new}（原为 {old}）")
         }

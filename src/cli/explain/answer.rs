@@ -56,8 +56,10 @@ pub(super) fn add(
             add_causes(report, summary, slowest);
             add_obstacles(report, w, slowest);
         }
-        Some(slowest) if !ending.is_alarming() => add_obstacles(report, w, slowest),
-        Some(slowest) if !ending.needs_plan() => add_causes(report, summary, slowest),
+        Some(slowest) if !ending.is_alarming() => {
+            add_causes(report, summary, slowest);
+            add_obstacles(report, w, slowest);
+        }
         None if report.is_verbose() => add_moments(report, w, summary, usize::MAX),
         None if summary.lost.len() <= 1 => {
             let most = if ending.is_alarming() { MOMENTS_BESIDE_PLAN } else { MAX_MOMENTS };

@@ -11,14 +11,18 @@ use engine::rerun::{Evidence, HarmKind, Rerun};
 const MAX_CHANGE_WIDTH: usize = 40;
 
 /// Adds at most `max_rows` changes that made a difference, and one line for all others.
-pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
+pub(super) fn add(report: &mut Report, hindsight: &Hindsight, outages: usize, max_rows: usize) {
     let Hindsight { original, helps, harmful, .. } = hindsight;
     if hindsight.tried() == 0 && !report.is_verbose() {
         return;
     }
     let mut table = Table::new([
         Column::fixed(tr!("change (--set)", "改动（--set）")),
-        Column::right(tr!("outage", "不可用")),
+        Column::right(if outages > 1 {
+            tr!("downtime", "累计不可用")
+        } else {
+            tr!("outage", "不可用")
+        }),
         Column::right(tr!("lost writes", "丢失写入")),
         Column::right(tr!("longest gap", "最长中断")),
     ]);

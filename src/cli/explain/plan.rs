@@ -17,6 +17,12 @@ pub(super) struct Rehearsed {
     pub advice: Advice,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PlanSize {
+    Steps,
+    Sentence,
+}
+
 impl Rehearsed {
     /// Returns `None` after Ctrl-C.
     pub fn rehearse(outcome: &Outcome) -> Option<Rehearsed> {
@@ -27,9 +33,16 @@ impl Rehearsed {
         Some(Rehearsed { case, advice: advice? })
     }
 
-    pub fn add_to(&self, report: &mut Report, ending: &Ending<'_>) {
+    pub fn add_to(&self, report: &mut Report, ending: &Ending<'_>, size: PlanSize) {
         if let Some(forecast) = self.advice.bare_forecast() {
             report.text(forecast);
+        }
+        if size == PlanSize::Sentence
+            && let Some(plan) = self.advice.plans().first()
+        {
+            let directory = &ending.directory;
+            let (headline, effect) = (plan.headline(directory), plan.effect(directory));
+            return report.text(tr!("{headline} {effect}", "{headline}{effect}"));
         }
         // While clients can write, nobody is tempted to do what the warnings are about.
         if ending.is_alarming() || report.is_verbose() {

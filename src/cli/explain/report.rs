@@ -2,6 +2,7 @@
 
 use super::answer::{self, PhaseTable};
 use super::investigation::Investigation;
+use super::plan::PlanSize;
 use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
 use crate::analysis::explain::summary::Summary;
 use crate::cli::notes;
@@ -54,6 +55,7 @@ pub(super) fn with_findings(
 ) -> Report {
     let hindsight = found.reruns.as_ref().and_then(|reruns| reruns.hindsight.as_ref());
     let mut max_rows = hindsight.map_or(0, |it| it.helps.len() + it.harmful.len());
+    let mut plan = PlanSize::Steps;
     loop {
         let mut report = story.clone();
         if let Some(reruns) = &found.reruns {
@@ -61,19 +63,23 @@ pub(super) fn with_findings(
             report.blank();
             reruns.add_causes(&mut report, run.world);
             if let Some(hindsight) = hindsight {
-                helps::add(&mut report, hindsight, max_rows);
+                helps::add(&mut report, hindsight, summary.account.outages.len(), max_rows);
             }
             reruns.add_left_out(&mut report, args.budget);
         }
         if let Some(rehearsed) = &found.rehearsed {
             report.blank();
-            rehearsed.add_to(&mut report, &run.ending);
+            rehearsed.add_to(&mut report, &run.ending, plan);
         }
         add_footer(&mut report, args, run, summary, found);
-        if report.is_verbose() || max_rows == 0 || report.height() <= MAX_LINES {
+        if report.is_verbose() || plan == PlanSize::Sentence || report.height() <= MAX_LINES {
             return report;
         }
-        max_rows -= 1;
+        if max_rows > 0 {
+            max_rows -= 1;
+        } else {
+            plan = PlanSize::Sentence;
+        }
     }
 }
 

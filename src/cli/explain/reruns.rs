@@ -48,11 +48,12 @@ impl Reruns {
     pub fn add_causes(&self, report: &mut Report, w: &World) {
         let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
         let mut groups: Vec<(String, Vec<String>)> = Vec::new();
-        let lasting = harm_noun(HarmKind::NoRecovery);
         for (&kind, faults) in &causes.0 {
+            if kind == HarmKind::Downtime && causes.0.contains_key(&HarmKind::NoRecovery) {
+                continue;
+            }
             let faults = describe_faults(w, &Vec::from_iter(faults));
             match groups.iter_mut().find(|(known, _)| *known == faults) {
-                Some((_, harms)) if kind == HarmKind::Downtime && harms.contains(&lasting) => {}
                 Some((_, harms)) => harms.push(harm_noun(kind)),
                 None => groups.push((faults, vec![harm_noun(kind)])),
             }
@@ -77,8 +78,8 @@ impl Reruns {
             parts.push(counted(hindsight.untried.len(), "change", "项改动"));
         }
         if !hindsight.helps.is_empty() && hindsight.drills_done < hindsight.drills {
-            let tests = counted(hindsight.drills - hindsight.drills_done, "test", "项");
-            parts.push(tr!("{tests} for drawbacks", "{tests}副作用测试"));
+            let tests = hindsight.drills - hindsight.drills_done;
+            parts.push(counted(tests, "drawback test", "项副作用测试"));
         }
         if parts.is_empty() {
             parts.push(tr!("some tests", "部分测试"));
@@ -86,7 +87,7 @@ impl Reruns {
         let parts = listed(&parts);
         let enough = (budget + hindsight.missing_events).next_multiple_of(DEFAULT_BUDGET);
         report.aside(tr!(
-            "Skipped to save time: {parts}. To run all: --budget {enough}",
+            "Skipped {parts}. To run all: --budget {enough}",
             "为节省时间，跳过了{parts}。要全部运行：--budget {enough}"
         ));
     }

@@ -6,7 +6,7 @@
 //! - A slot is **served** at a place while a master that can be reached from there would accept a
 //!   write of a new key to it. Outside a cluster, a master and its replicas have one slot. With
 //!   sentinels, the master must be one that a reachable sentinel names, or the one that the place
-//!   already uses.
+//!   already uses, until they all name another one in its reach.
 //! - A **place** is where a client is. Without clients, it is the side of a partition with the most
 //!   voters.
 //! - An **outage** is an unbroken time in which some slot is not served at some place. A slot

@@ -191,8 +191,14 @@ impl Replication {
             }
         }
         for (index, place) in places.all.iter().enumerate() {
-            let used = self.used_master(nodes, index, shard).map(|used| used.node);
             let named = named_at(nodes, places, place);
+            let is_sent_away = |used: &HostId| {
+                let mut own = named.iter().filter(|&&node| self.shard_of[node] == shard);
+                !named.contains(used)
+                    && own.any(|&new| nodes.master(new).is_some() && places.can_reach(place, new))
+            };
+            let used = self.used_master(nodes, index, shard).map(|used| used.node);
+            let used = used.filter(|used| !is_sent_away(used));
             let mut known = masters.clone();
             known.retain(|master| !is_monitored || named.contains(master) || used == Some(*master));
             writers.extend(&known);

@@ -101,7 +101,7 @@ fn check_links(w: &World, diagnosis: &mut Diagnosis) {
                 let group = &sentinel.groups[group];
                 SentinelView { w, set: &set, head, host, sentinel, group }.check(&mut found);
             } else {
-                found.add(ProblemKind::Outdated, host);
+                found.add(ProblemKind::NotMonitoring, host);
             }
         }
     }

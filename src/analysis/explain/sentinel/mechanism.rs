@@ -300,10 +300,10 @@ impl Circumstance {
                 }
             }
             Self::NoMajority { needed, known, up } => tr!(
-                "No majority: {needed} votes are needed, but {candidate} knows {known} sentinels, \
-                 and only {up} can vote. Those that are gone count until SENTINEL RESET.",
-                "达不到多数：需要 {needed} 票，但 {candidate} 知道的 {known} 个哨兵中\
-                 只有 {up} 个能投票。已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。"
+                "No majority: {needed} votes were needed, but only {up} of the {known} sentinels \
+                 that {candidate} knew could vote.",
+                "达不到多数：需要 {needed} 票，但当时 {candidate} 知道的 {known} 个哨兵中\
+                 只有 {up} 个能投票。"
             ),
             Self::Tilt { names } => tr!(
                 "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it \

@@ -229,17 +229,22 @@ pub(crate) fn delays(w: &World) -> Vec<KeyMoment> {
 fn delay_operations(w: &World) -> Vec<Operation> {
     let mut operations = Vec::new();
     for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
-        let Action::Slow { from, extra, .. } = &step.action else { continue };
-        let hosts = Vec::from_iter(from.iter().filter_map(|name| w.host(name)));
-        let names = target_names(w, at, &hosts);
+        let Action::Slow { from, to, extra } = &step.action else { continue };
+        let [from, to] =
+            [from, to].map(|side| Vec::from_iter(side.iter().filter_map(|it| w.host(it))));
+        let names = target_names(w, at, &from);
+        let is_every_link = w.node_hosts().all(|node| from.contains(&node) || to.contains(&node));
+        let links = if to.is_empty() || is_every_link {
+            tr!("links of {names}", "{names} 的链路")
+        } else {
+            let others = target_names(w, at, &to);
+            tr!("links between {names} and {others}", "{names} 与 {others} 之间的链路")
+        };
         let (rank, text) = if *extra == Dur::ZERO {
-            let text = tr!("a delay on links of {names} ends", "{names} 的链路延迟结束");
-            (Rank::Repair, text)
+            (Rank::Repair, tr!("a delay on {links} ends", "{links}延迟结束"))
         } else {
             let extra = extra.readable();
-            let text =
-                tr!("links of {names} get a delay of {extra}", "{names} 的链路增加 {extra} 的延迟");
-            (Rank::Fault, text)
+            (Rank::Fault, tr!("{links} get a delay of {extra}", "{links}增加 {extra} 的延迟"))
         };
         operations.push(Operation { at, text, nodes: Vec::new(), rank });
     }
@@ -296,7 +301,7 @@ fn short_reply(reply: &str) -> Option<&str> {
 }
 
 /// Replaces node ids with names, and cuts a command that is too long.
-fn shorten_command(w: &World, command: &str) -> String {
+pub(crate) fn shorten_command(w: &World, command: &str) -> String {
     // A weight is written as `id=2`.
     let named = |word: &str| {
         let (id, weight) = word.split_at(word.find('=').unwrap_or(word.len()));
