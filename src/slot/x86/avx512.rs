@@ -73,17 +73,16 @@ pub(super) unsafe fn load_to_end(from: *const u8, len: usize) -> __m512i {
 #[target_feature(enable = "avx512f,avx512bw,avx512vbmi,vpclmulqdq,bmi2,lzcnt,popcnt")]
 pub(super) fn products<const WIDE: bool>(block: __m512i, hashed: u64) -> __m512i {
     let end = 64 - hashed.leading_zeros() as usize;
-    let len = hashed.count_ones();
-    let places = _bzhi_u64(u64::MAX, len);
+    let block = _mm512_maskz_mov_epi8(hashed, block);
     // SAFETY: this is one of the 65 rows, each of which is 64 bytes long and 64-byte aligned.
     let cut = unsafe { _mm512_load_si512(CUTS.0.as_ptr().add(end).cast()) };
-    let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places, SIX_OF_EIGHT), cut, block);
+    let pieces = _mm512_maskz_permutexvar_epi8(SIX_OF_EIGHT, cut, block);
     let sum = times_windows(pieces, load_aligned(&WINDOWS));
     if !WIDE {
         return sum;
     }
     let cut = _mm512_sub_epi8(cut, _mm512_set1_epi8(48));
-    let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places >> 48, UPPER_PIECES), cut, block);
+    let pieces = _mm512_maskz_permutexvar_epi8(UPPER_PIECES, cut, block);
     _mm512_xor_si512(sum, times_windows(pieces, windows_above()))
 }
 
@@ -116,74 +115,29 @@ pub(super) fn quotient(products: __m512i) -> u64 {
 
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slot_avx512(key: &[u8]) -> u16 {
-    if key.len() <= 16 { slot_of_quotient(quotient_short(key)) } else { slot_avx512_general(key) }
+    if key.len() <= 48 { slot_of_block::<false>(key) } else { slot_avx512_general(key) }
 }
 
-// Kept out of line so that the short-key path doesn't have to save the registers used here.
+// Kept out of line so that shorter keys don't have to save the registers used here.
 #[inline(never)]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slot_avx512_general(key: &[u8]) -> u16 {
-    if key.len() > 64 {
-        return slot_of_quotient(quotient_long(key));
-    }
+    if key.len() <= 64 { slot_of_block::<true>(key) } else { slot_of_quotient(quotient_long(key)) }
+}
+
+/// Hashes a key of up to 64 bytes if `WIDE`, and otherwise of up to 48. There is no branch, because
+/// the processor can predict neither the length of a real key nor whether it has a tag.
+#[inline]
+#[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
+fn slot_of_block<const WIDE: bool>(key: &[u8]) -> u16 {
+    // Unlike other loads, a masked one does not make the processor fetch the memory that follows.
+    _mm_prefetch::<_MM_HINT_T0>(key.as_ptr().cast());
     let live = _bzhi_u64(u64::MAX, key.len() as u32);
     // SAFETY: the masked load only reads the bytes of the key.
     let block = unsafe { _mm512_maskz_loadu_epi8(live, key.as_ptr().cast()) };
-    let mut hashed = live;
     let open = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'{' as i8));
-    if open != 0 {
-        let close = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'}' as i8));
-        hashed = hashed_bytes(live, open, close);
-    }
-    let sum = if hashed.count_ones() <= 48 {
-        products::<false>(block, hashed)
-    } else {
-        products::<true>(block, hashed)
-    };
-    slot_of_quotient(quotient(sum))
-}
-
-/// Returns the CRC quotient of a key of up to 16 bytes.
-#[inline]
-#[target_feature(enable = "avx512f,avx512bw,avx512vl,pclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
-pub(super) fn quotient_short(key: &[u8]) -> u64 {
-    let len = key.len();
-    let live = _bzhi_u32(u32::MAX, len as u32) as u16;
-    // SAFETY: the masked load only reads the bytes of the key.
-    let mut block = unsafe { _mm_maskz_loadu_epi8(live, key.as_ptr().cast()) };
-    let mut hashed_len = len;
-    let open = _mm_cmpeq_epi8_mask(block, _mm_set1_epi8(b'{' as i8));
-    if open != 0 {
-        let close = _mm_cmpeq_epi8_mask(block, _mm_set1_epi8(b'}' as i8));
-        let hashed = hashed_bytes(u64::from(live), u64::from(open), u64::from(close));
-        hashed_len = hashed.count_ones() as usize;
-        // SAFETY: the mask and the address skip the same number of bytes, so this only reads the
-        // hashed bytes of the key.
-        block = unsafe {
-            let skip = hashed.trailing_zeros();
-            _mm_maskz_loadu_epi8((hashed >> skip) as u16, key.as_ptr().add(skip as usize).cast())
-        };
-    }
-    // SAFETY: these are rows 0 to 16 of the tables, aligned to 16 bytes. The hashed part is not
-    // longer than the key.
-    let (cut, cut_third) = unsafe {
-        (
-            _mm_load_si128(CUT_SHORT.0.as_ptr().add(hashed_len).cast()),
-            _mm_load_si128(CUT_SHORT_THIRD.0.as_ptr().add(hashed_len).cast()),
-        )
-    };
-    let pieces = _mm_shuffle_epi8(block, cut);
-    let third = _mm_shuffle_epi8(block, cut_third);
-    let windows = force_load(&WINDOWS).0.as_ptr();
-    // SAFETY: these are the first two 16-byte blocks of a 128-byte table that is 64-byte aligned.
-    let (windows, window_3) =
-        unsafe { (_mm_load_si128(windows.cast()), _mm_load_si128(windows.add(2).cast())) };
-    let sum = _mm_ternarylogic_epi64::<0x96>(
-        _mm_clmulepi64_si128::<0x00>(pieces, windows),
-        _mm_clmulepi64_si128::<0x11>(pieces, windows),
-        _mm_clmulepi64_si128::<0x00>(third, window_3),
-    );
-    (_mm_cvtsi128_si64(sum) as u64) >> 48
+    let close = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'}' as i8));
+    slot_of_quotient(quotient(products::<WIDE>(block, hashed_bytes(live, open, close))))
 }
 
 /// Returns the CRC quotient of a key of more than 64 bytes.
