@@ -119,3 +119,17 @@ fn pauses_scripts_during_a_manual_failover() {
     cluster.run(Dur::secs(3));
     assert_eq!(cluster.ask(replica, "GET bar"), Value::bulk(acked.to_string()));
 }
+
+#[test]
+fn a_script_leaves_nothing_behind_for_the_next() {
+    let mut cluster = Cluster::formed(PORTS, 7);
+    let mut eval = |script: &str| cluster.ask_and_wait(0, &["EVAL", script, "0"]);
+    let probes = [
+        "return {tostring({}), cjson.encode(1/3), #KEYS, type(redis.call('get', 'bar'))}",
+        "return collectgarbage('count') * 1024",
+    ];
+    let before = probes.map(&mut eval);
+    eval("redis.setresp(3) cjson.encode_number_precision(2) KEYS[1] = tostring({}) return 1");
+    eval("local t = {} for i = 1, 5000 do t[i] = {} end return collectgarbage('stop')");
+    assert_eq!(probes.map(&mut eval), before);
+}

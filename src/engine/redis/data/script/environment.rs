@@ -11,13 +11,13 @@ use super::errors::{error_table, lua_error, raise, redis_error, to_value};
 use super::state::{self, State, charge_instructions};
 use super::{Rand48, bit, cjson, cmsgpack, cstruct, sha1};
 use crate::base::Hex;
-use crate::redis::rules::Rules;
+use crate::redis::rules::{Rules, Version};
 
 /// The chunk name of `prelude.lua`.
 pub const PRELUDE: &str = "=prelude";
 
-/// Libraries that are loaded lazily, on first use.
-const LAZY_LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
+/// The libraries that Redis adds to Lua.
+const LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
     ("bit", bit::FUNCTIONS),
     ("cjson", cjson::FUNCTIONS),
     ("cmsgpack", cmsgpack::FUNCTIONS),
@@ -28,15 +28,25 @@ const LAZY_LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
 /// but distributions ship the 2025 security fixes that remove them.
 const REMOVED: [&str; 6] = ["dofile", "getfenv", "loadfile", "newproxy", "print", "setfenv"];
 
-/// Creates an interpreter with everything except `redis.call`, `redis.pcall` and
+pub struct Interpreter {
+    pub lua: Lua,
+    pub version: Version,
+    /// The tables behind `_G` and `redis`, which scripts can only read.
+    pub globals: Table,
+    pub redis: Table,
+    /// The compiled scripts, by their SHA-1 digest.
+    pub scripts: Table,
+}
+
+/// Creates an interpreter with everything except KEYS, ARGV, `redis.call`, `redis.pcall` and
 /// `redis.acl_check_cmd`.
 ///
 /// redis: luaRegisterRedisAPI, luaSetTableProtectionRecursively @7.0.15
 /// deviates: `next` finds nothing in built-in tables such as `string`, and their metatables are
 /// hidden.
-pub fn interpreter(random: Rand48, limit_ms: u64, rules: &Rules) -> Result<Lua> {
+pub fn interpreter(rules: &Rules) -> Result<Interpreter> {
     let lua = Lua::new_with(StdLib::TABLE | StdLib::STRING | StdLib::MATH, LuaOptions::default())?;
-    State::attach(&lua, random, limit_ms, rules)?;
+    State::attach(&lua, rules)?;
     let globals = lua.globals();
     let prelude: Table = lua
         .load(include_str!("prelude.lua"))
@@ -67,17 +77,24 @@ pub fn interpreter(random: Rand48, limit_ms: u64, rules: &Rules) -> Result<Lua> 
     if rules.texts.scripts_know_server {
         globals.raw_set("server", &redis)?;
     }
-    globals.raw_set("redis", redis)?;
-    Ok(lua)
+    globals.raw_set("redis", &redis)?;
+    for (name, functions) in LIBRARIES {
+        let library = lua.create_table()?;
+        register(&lua, &library, functions)?;
+        if name == "cjson" {
+            cjson::complete(&lua, &library)?;
+        }
+        globals.raw_set(name, read_only_proxy(&lua, library)?)?;
+    }
+    protect_globals(&lua)?;
+    Ok(Interpreter { version: rules.version, globals, redis, scripts: lua.create_table()?, lua })
 }
 
-/// Sets KEYS and ARGV, then makes all globals read-only.
+/// Makes all globals read-only.
 ///
 /// redis: luaSetErrorMetatable, luaProtectedTableError @7.0.15
-pub fn protect_globals(lua: &Lua, keys: Table, args: Table) -> Result<()> {
+fn protect_globals(lua: &Lua) -> Result<()> {
     let globals = lua.globals();
-    globals.raw_set("KEYS", keys)?;
-    globals.raw_set("ARGV", args)?;
     for name in ["coroutine", "math", "os", "redis", "server", "string", "table"] {
         if let Some(library) = globals.raw_get::<Option<Table>>(name)? {
             globals.raw_set(name, read_only_proxy(lua, library)?)?;
@@ -115,17 +132,6 @@ fn behind_proxy(lua: &Lua, table: &Table) -> Option<Table> {
     })
 }
 
-/// Returns the table whose fields a script sees when it bypasses metatables.
-fn raw_fields(lua: &Lua, table: &Table) -> Result<Option<Table>> {
-    let Some(hidden) = behind_proxy(lua, table) else { return Ok(None) };
-    if hidden.raw_get::<Value>("_G")?.is_table() {
-        for (name, _) in LAZY_LIBRARIES {
-            hidden.get::<Value>(name)?;
-        }
-    }
-    Ok(Some(hidden))
-}
-
 fn refuse_if_read_only(args: &Args<'_>, table: &Table) -> Result<()> {
     match behind_proxy(args.lua, table) {
         Some(_) => Err(raise(args.new_string(READ_ONLY)?)),
@@ -145,9 +151,7 @@ fn make_read_only(lua: &Lua, table: &Table, index: Value) -> Result<()> {
 
 const READ_ONLY: &str = "Attempt to modify a readonly table";
 
-/// Handles access to an undefined global: loads a lazy library, or raises an error for any other
-/// name.
-fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
+fn missing_global(lua: &Lua, (_, name): (Table, Value)) -> Result<Value> {
     let Some(name) = lua.coerce_string(name)? else {
         return Err(lua_error(
             lua,
@@ -155,18 +159,7 @@ fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
         ));
     };
     let name = name.to_string_lossy();
-    let Some((_, functions)) = LAZY_LIBRARIES.iter().find(|(known, _)| *known == name) else {
-        let text = format!("Script attempted to access nonexistent global variable '{name}'");
-        return Err(lua_error(lua, text));
-    };
-    let library = lua.create_table()?;
-    register(lua, &library, functions)?;
-    if name == "cjson" {
-        cjson::complete(lua, &library)?;
-    }
-    let library = read_only_proxy(lua, library)?;
-    globals.raw_set(name, &library)?;
-    Ok(Value::Table(library))
+    Err(lua_error(lua, format!("Script attempted to access nonexistent global variable '{name}'")))
 }
 
 /// Implements the `caught` function described in `prelude.lua`. redis: luaRedisPcall @7.0.15
@@ -194,14 +187,14 @@ fn rawget(args: &Args<'_>) -> Result<MultiValue> {
     if args.len() < 2 {
         return Err(args.argument_error(2, "value expected"));
     }
-    let hidden = raw_fields(args.lua, table)?;
+    let hidden = behind_proxy(args.lua, table);
     args.results(hidden.as_ref().unwrap_or(table).raw_get::<Value>(args.get(2))?)
 }
 
 fn pairs(args: &Args<'_>) -> Result<MultiValue> {
     let Value::Table(table) = args.get(1) else { return Err(args.type_error(1, "table")) };
     let next = state::with(args.lua, |state| state.next.clone());
-    let Some(hidden) = raw_fields(args.lua, table)? else {
+    let Some(hidden) = behind_proxy(args.lua, table) else {
         return args.results((next, table, Value::Nil));
     };
     // The script receives the table that it iterates over, so that must be a copy.

@@ -1,14 +1,16 @@
 //! Runs a Lua script: performs the preliminary checks, executes it and converts the result to a
 //! reply.
 
+use std::cell::Cell;
 use std::sync::Mutex;
 
 use mlua::{Function, Lua, LuaOptions, MultiValue, StdLib, Table, Value, chunk::ChunkMode};
 
-use super::environment::{interpreter, protect_globals};
+use super::environment::{Interpreter, interpreter};
 use super::errors::{failure_reply, handle_uncaught, message, raise, to_value};
 use super::replies::{has_counted_error, to_reply};
-use super::{Rand48, Request, ScriptFlags, call::RunCtx, shebang, state};
+use super::state::{self, State};
+use super::{Rand48, Request, ScriptFlags, call::RunCtx, shebang};
 use crate::base::{Bytes, Dur};
 use crate::redis::Cx;
 use crate::redis::server::{Server, command::Caller};
@@ -17,6 +19,16 @@ use crate::slot::key_slot;
 
 /// The first byte of Lua bytecode, which Redis rejects.
 const BYTECODE: u8 = 0x1b;
+/// A script with one of these words could observe the garbage of earlier scripts, so it gets an
+/// interpreter of its own.
+const GARBAGE_WORDS: [&str; 3] = ["collectgarbage", "gcinfo", "__mode"];
+/// An interpreter that uses more bytes is not kept.
+const MAX_KEPT_MEMORY: usize = 1 << 20;
+
+thread_local! {
+    /// A new interpreter costs as much as thirty short scripts.
+    static KEPT: Cell<Option<Interpreter>> = const { Cell::new(None) };
+}
 
 /// Compiles a script with its shebang stripped. The line break is kept so that errors report the
 /// right line numbers.
@@ -123,8 +135,25 @@ impl Server {
 }
 
 fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<ScriptResult> {
-    let lua =
-        interpreter(run.server.scripts.random, run.server.conf.busy_reply_threshold, run.cx.rules)?;
+    let has = |word: &str| memchr::memmem::find(&request.script.source, word.as_bytes()).is_some();
+    let is_shared = !GARBAGE_WORDS.into_iter().any(has);
+    let rules = run.cx.rules;
+    let kept = KEPT.take().filter(|kept| is_shared && kept.version == rules.version);
+    let interpreter = kept.map_or_else(|| interpreter(rules), Ok)?;
+    let outcome = interpret_in(&interpreter, run, request)?;
+    if is_shared && interpreter.lua.used_memory() <= MAX_KEPT_MEMORY {
+        KEPT.set(Some(interpreter));
+    }
+    Ok(outcome)
+}
+
+fn interpret_in(
+    interpreter: &Interpreter,
+    run: RunCtx<'_, '_>,
+    request: &Request<'_>,
+) -> mlua::Result<ScriptResult> {
+    let Interpreter { lua, redis, .. } = interpreter;
+    State::begin(lua, run.server.scripts.random, run.server.conf.busy_reply_threshold)?;
     // `redis.call` and `redis.pcall` share the context. Only one of them runs at a time.
     let run = Mutex::new(run);
     let call = |lua: &Lua, words: MultiValue, catch: bool| match run.try_lock() {
@@ -136,11 +165,10 @@ fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<ScriptR
         Err(_) => Err(mlua::Error::RecursiveMutCallback),
     };
     let outcome = lua.scope(|scope| {
-        let redis: Table = lua.globals().raw_get("redis")?;
         redis.raw_set("call", scope.create_function(|lua, words| call(lua, words, false))?)?;
         redis.raw_set("pcall", scope.create_function(|lua, words| call(lua, words, true))?)?;
         redis.raw_set("acl_check_cmd", scope.create_function(may_run)?)?;
-        execute(&lua, request)
+        execute(interpreter, request)
     })?;
     let mut run = run.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     if !outcome.counted {
@@ -150,10 +178,15 @@ fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<ScriptR
 }
 
 /// Runs the script in an interpreter that has its `redis` functions, and converts the result.
-fn execute(lua: &Lua, request: &Request<'_>) -> mlua::Result<ScriptResult> {
+fn execute(interpreter: &Interpreter, request: &Request<'_>) -> mlua::Result<ScriptResult> {
+    let Interpreter { lua, globals, scripts, .. } = interpreter;
     let xpcall: Function = state::with(lua, |state| state.xpcall.clone());
-    protect_globals(lua, string_list(lua, request.keys)?, string_list(lua, request.args)?)?;
-    let script = compile(lua, &request.script.source)?;
+    globals.raw_set("KEYS", string_list(lua, request.keys)?)?;
+    globals.raw_set("ARGV", string_list(lua, request.args)?)?;
+    if scripts.raw_get::<Value>(request.sha1)?.is_nil() {
+        scripts.raw_set(request.sha1, compile(lua, &request.script.source)?)?;
+    }
+    let script: Function = scripts.raw_get(request.sha1)?;
     let (ok, value): (bool, Value) =
         xpcall.call((script, lua.create_function(handle_uncaught)?))?;
     let resp3 = state::with(lua, |state| state.resp3);

@@ -51,13 +51,12 @@ pub struct State {
 }
 
 impl State {
-    /// Attaches the state to an interpreter. A `limit_ms` of 0 selects the maximum time limit.
-    pub fn attach(lua: &Lua, random: Rand48, limit_ms: u64, rules: &Rules) -> Result<()> {
+    /// Attaches the state to a new interpreter.
+    pub fn attach(lua: &Lua, rules: &Rules) -> Result<()> {
         let weak = lua.create_table()?;
         weak.raw_set("__mode", "k")?;
         let addresses = lua.create_table()?;
         addresses.set_metatable(Some(weak))?;
-        let limit_ms = if limit_ms == 0 { MAX_MS } else { limit_ms.min(MAX_MS) };
         lua.set_app_data(State {
             dialect: Dialect {
                 short_numbers: rules.texts.scripts_pass_short_numbers,
@@ -66,7 +65,7 @@ impl State {
             },
             resp3: false,
             replicates: true,
-            random,
+            random: Rand48::default(),
             json: Options::default(),
             pcall: lua.globals().raw_get("pcall")?,
             xpcall: lua.globals().raw_get("xpcall")?,
@@ -74,11 +73,27 @@ impl State {
             insert: lua.globals().raw_get::<Table>("table")?.raw_get("insert")?,
             proxies: Vec::new(),
             addresses,
-            last_address: 0x7f00_0000_0000,
+            last_address: 0,
             instructions: 0,
-            max_instructions: limit_ms * INSTRUCTIONS_PER_MS,
+            max_instructions: 0,
         });
-        lua.set_memory_limit(MAX_MEMORY)?;
+        lua.set_memory_limit(MAX_MEMORY).map(drop)
+    }
+
+    /// Forgets the previous script. A `limit_ms` of 0 selects the maximum time limit.
+    pub fn begin(lua: &Lua, random: Rand48, limit_ms: u64) -> Result<()> {
+        let limit_ms = if limit_ms == 0 { MAX_MS } else { limit_ms.min(MAX_MS) };
+        let addresses = with(lua, |state| {
+            state.resp3 = false;
+            state.replicates = true;
+            state.random = random;
+            state.json = Options::default();
+            state.last_address = 0x7f00_0000_0000;
+            state.instructions = 0;
+            state.max_instructions = limit_ms * INSTRUCTIONS_PER_MS;
+            state.addresses.clone()
+        });
+        addresses.clear()?;
         let hook = HookTriggers::new().every_nth_instruction(HOOK_INTERVAL as u32);
         lua.set_global_hook(hook, |lua, _| {
             charge_instructions(lua, HOOK_INTERVAL).map(|()| VmState::Continue)
