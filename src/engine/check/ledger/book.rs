@@ -188,10 +188,8 @@ impl Book {
         for (host, app) in apps(w) {
             let mut record = self.records.remove(&host).unwrap_or_default();
             record.read_history(w, app);
-            for (key, register) in app.history.registers.iter() {
-                if register.issued > 0
-                    && let Some(change) = groups.iter().find(|change| change.moves(register.slot))
-                {
+            for change in &groups {
+                for key in record.keys_in(&app.history, &change.slots) {
                     self.apply_change(w, &mut record, app, key, change);
                 }
             }

@@ -74,6 +74,9 @@ pub(super) struct WriteRecord {
     changes: Arc<SparseVec<SmallVec<[Acknowledger; 1]>>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
+    /// The first `keys_read` of [`History::written_keys`], by their slot.
+    keys_by_slot: Arc<SparseVec<SmallVec<[u32; 4]>>>,
+    keys_read: usize,
     /// When each node last acknowledged a write.
     pub last_acks: BTreeMap<HostId, SimTime>,
 }
@@ -100,6 +103,17 @@ impl WriteRecord {
                 *latest = SimTime(at.0.saturating_sub(w.plan.epoch_us)).max(*latest);
             }
         }
+    }
+
+    /// Returns the keys in these slots to which the client has written.
+    pub fn keys_in(&mut self, history: &History, slots: &[u16]) -> Vec<u32> {
+        for &key in &history.written_keys[self.keys_read..] {
+            let slot = history.register(key).slot;
+            Arc::make_mut(&mut self.keys_by_slot).entry(slot.into()).push(key);
+        }
+        self.keys_read = history.written_keys.len();
+        let keys = slots.iter().filter_map(|&slot| self.keys_by_slot.get(slot.into())).flatten();
+        keys.copied().filter(|&key| history.register(key).issued > 0).collect()
     }
 
     /// Splits a range of writes by the node that acknowledged them.

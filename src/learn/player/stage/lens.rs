@@ -49,7 +49,8 @@ impl Scene<'_> {
     }
 
     fn keys_in_slot(&self, node: usize, slot: u16) -> usize {
-        self.world.server(HostId::new(node)).map_or(0, |server| server.db.keys_in_slot(slot).len())
+        let server = self.world.server(HostId::new(node));
+        server.map_or(0, |server| server.db.count_in_slot(slot) as usize)
     }
 
     fn describe_move(&self, &MovingSlot { slot, from, to }: &MovingSlot) -> Phrase {

@@ -125,17 +125,17 @@ pub fn hincrbyfloat(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
 /// deviates: with a positive count, fields are returned in the hash's iteration order.
 pub fn hrandfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_values) = parse_random_options(&args[2..], b"withvalues")?;
-    let hash = check_type(server.lookup_read(cx, caller, &args[1]), Object::hash)?;
-    let fields: Vec<(Bytes, Bytes)> =
-        hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (k.clone(), v.clone())).collect();
+    let found = server.lookup_read(cx, caller, &args[1]).cloned();
+    let hash = check_type(found.as_ref(), Object::hash)?;
+    let len = hash.map_or(0, Hash::len);
+    let nth = |i: usize| hash?.nth(i);
     let Some(count) = count else {
-        let chosen = server.random_index(fields.len()).map(|i| &fields[i]);
+        let chosen = server.random_index(len).and_then(nth);
         return Ok(bulk(chosen.map(|(field, _)| field)));
     };
     let nested = server.uses_resp3(caller);
     let mut items = Vec::new();
-    for i in server.random_indexes(fields.len(), count) {
-        let (field, value) = &fields[i];
+    for (field, value) in server.random_indexes(len, count).into_iter().filter_map(nth) {
         let field = Value::bulk(&**field);
         let value = Value::bulk(&**value);
         match (with_values, nested) {

@@ -21,6 +21,8 @@ pub mod zset_algebra;
 pub mod zset_ranges;
 pub mod zsets;
 
+use std::collections::BTreeSet;
+
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Kind, Object};
@@ -130,6 +132,8 @@ pub(super) fn parse_random_options(
 
 /// A negative count yields at most this many elements.
 const MAX_REPEATED: u64 = 1 << 20;
+/// In a larger collection, a few random elements are drawn without a look at the others.
+const MAX_WALKED: usize = 1024;
 
 impl Server {
     pub(super) fn uses_resp3(&self, caller: Caller) -> bool {
@@ -155,6 +159,13 @@ impl Server {
             return (0..count).map(|_| self.random.below64(len as u64) as usize).collect();
         }
         let mut wanted = (count as u64).min(len as u64);
+        if len > MAX_WALKED && wanted * 3 < len as u64 {
+            let mut chosen = BTreeSet::new();
+            while (chosen.len() as u64) < wanted {
+                chosen.extend(self.random_index(len));
+            }
+            return Vec::from_iter(chosen);
+        }
         let mut chosen = Vec::new();
         for i in 0..len {
             // Choose each remaining element with probability wanted / remaining.

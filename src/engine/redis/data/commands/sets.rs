@@ -81,37 +81,34 @@ pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         [word] => Some(parse_non_negative(word, NOT_POSITIVE)?),
         _ => return refuse(SYNTAX),
     };
-    let set = check_type(server.lookup_write(cx, caller, key), Object::set)?;
-    let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
-    if members.is_empty() || count == Some(0) {
+    let len = check_type(server.lookup_write(cx, caller, key), Object::set)?.map_or(0, Set::len);
+    if len == 0 || count == Some(0) {
         return Ok(if count.is_some() { Value::Set(Vec::new()) } else { Value::Nil });
     }
-    let chosen = match count {
-        Some(count) => server.random_indexes(members.len(), count.min(members.len()) as i64),
-        None => Vec::from_iter(server.random_index(members.len())),
+    let indexes = match count {
+        Some(count) => server.random_indexes(len, count.min(len) as i64),
+        None => Vec::from_iter(server.random_index(len)),
     };
-    let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
+    let mut chosen = Vec::new();
     modify_existing(server, cx, caller, key, SET, |set| {
+        chosen.extend(indexes.iter().filter_map(|&i| set.nth(i)));
         for member in &chosen {
             set.remove(member);
         }
     })?;
     signal_modified(server, key, chosen.len() as u64);
-    let mut replicated: Vec<Command> = if count.is_some() && chosen.len() == members.len() {
+    let mut replicated: Vec<Command> = if count.is_some() && chosen.len() == len {
         vec![[Bytes::from(b"DEL"), key.clone()].into()]
     } else {
-        chosen
-            .iter()
-            .map(|m| [Bytes::from(b"SREM"), key.clone(), Bytes::from(&m[..])].into())
-            .collect()
+        chosen.iter().map(|m| [Bytes::from(b"SREM"), key.clone(), m.clone()].into()).collect()
     };
     server.rewritten = replicated.pop();
     for command in replicated {
         server.propagate(command);
     }
     Ok(match count {
-        None => Value::bulk(&**chosen[0]),
-        Some(_) => Value::Set(chosen.into_iter().map(Value::bulk).collect()),
+        None => Value::bulk(&chosen[0]),
+        Some(_) => Value::Set(chosen.iter().map(Value::bulk).collect()),
     })
 }
 
@@ -125,13 +122,14 @@ pub fn srandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &
         [word] => Some(parse_random_count(word)?),
         _ => return refuse(SYNTAX),
     };
-    let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::set)?;
-    let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
-    let member = |i: usize| Value::bulk(&*members[i]);
+    let found = server.lookup_read(cx, caller, &args[1]).cloned();
+    let set = check_type(found.as_ref(), Object::set)?;
+    let len = set.map_or(0, Set::len);
+    let nth = |i: usize| Some(Value::bulk(&set?.nth(i)?));
     Ok(match count {
-        None => server.random_index(members.len()).map_or(Value::Nil, member),
-        Some(count) => Value::Array(
-            server.random_indexes(members.len(), count).into_iter().map(member).collect(),
-        ),
+        None => server.random_index(len).and_then(nth).unwrap_or(Value::Nil),
+        Some(count) => {
+            Value::Array(server.random_indexes(len, count).into_iter().filter_map(nth).collect())
+        }
     })
 }

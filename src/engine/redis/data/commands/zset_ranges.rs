@@ -1,6 +1,5 @@
 //! Ranges of sorted sets by rank, by score, and in lexicographical order.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use super::zsets::{ZSET, members_reply};
@@ -120,26 +119,21 @@ impl<'a> Range<'a> {
 
     /// Returns the members in this range. Rank ranges only use the order of `window`.
     fn select<'z>(&self, set: &'z ZSet, window: Window) -> Vec<&'z (Score, Bytes)> {
-        let Window { order, skip, take } = window;
-        let part = |from, to| {
-            let all = set.between(from, to);
-            if order == Order::Descending {
-                all.rev().skip(skip).take(take).collect()
-            } else {
-                all.skip(skip).take(take).collect()
-            }
-        };
         match *self {
-            Range::Rank(from, to) => by_rank(set, index_range(set.len(), from, to), order),
+            Range::Rank(from, to) => {
+                let ranks = index_range(set.len(), from, to);
+                window_of(
+                    set,
+                    0..set.len(),
+                    Window { skip: ranks.start, take: ranks.len(), ..window },
+                )
+            }
             Range::Score(min, max) => {
-                // The set is ordered by score, then by member, and the empty string sorts first. So
-                // `(score, "")` is a bound just before all members with that score.
-                let from = if min.exclusive { min.score.next_up() } else { Some(min.score) };
-                let below = if max.exclusive { Some(max.score) } else { max.score.next_up() };
-                let Some(from) = from else { return Vec::new() };
-                let below =
-                    below.map_or(Bound::Unbounded, |score| Bound::Excluded((score, Bytes::EMPTY)));
-                part(Bound::Included((from, Bytes::EMPTY)), below)
+                let from =
+                    set.count_low(|(it, _)| *it < min.score || (min.exclusive && *it == min.score));
+                let to = set
+                    .count_low(|(it, _)| *it < max.score || (!max.exclusive && *it == max.score));
+                window_of(set, from..to, window)
             }
             Range::Lex(min, max) => {
                 let Some((lowest, first)) = set.iter().next() else { return Vec::new() };
@@ -150,33 +144,25 @@ impl<'a> Range<'a> {
                 if lowest != highest {
                     return lex_with_different_scores(set, min, max, window);
                 }
-                let bound = |end| match end {
-                    LexBound::Exclusive(member) => Bound::Excluded((*lowest, Bytes::from(member))),
-                    LexBound::Inclusive(member) => Bound::Included((*lowest, Bytes::from(member))),
-                    _ => Bound::Unbounded,
-                };
-                part(bound(min), bound(max))
+                let from = set.count_low(|(_, member)| !min.admits_as_min(member));
+                let to = set.count_low(|(_, member)| max.admits_as_max(member));
+                window_of(set, from..to, window)
             }
         }
     }
 }
 
-/// Returns the members at `ranks`, counted in this order. Iterates from
-/// whichever end is closer.
-fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, order: Order) -> Vec<&(Score, Bytes)> {
-    let before = ranks.start;
-    let after = set.len() - ranks.end;
-    let take = ranks.len();
-    let from_start = before <= after;
-    let mut chosen: Vec<&(Score, Bytes)> = if from_start == (order == Order::Ascending) {
-        set.iter().skip(before.min(after)).take(take).collect()
+/// Returns a part of the members at `ranks`.
+fn window_of(set: &ZSet, ranks: std::ops::Range<usize>, window: Window) -> Vec<&(Score, Bytes)> {
+    let skip = window.skip.min(ranks.len());
+    let take = window.take.min(ranks.len() - skip);
+    if window.order == Order::Ascending {
+        let first = ranks.start + skip;
+        set.range(first..first + take).collect()
     } else {
-        set.iter().rev().skip(before.min(after)).take(take).collect()
-    };
-    if !from_start {
-        chosen.reverse();
+        let end = ranks.end - skip;
+        set.range(end - take..end).rev().collect()
     }
-    chosen
 }
 
 /// Selects a lexicographical range when the members' scores differ, a case that Redis documents as

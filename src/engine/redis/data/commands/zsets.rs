@@ -192,8 +192,8 @@ reads! { Object::zset;
 }
 
 variants! {
-    zrank = rank(|set, member| set.iter().position(|(_, m)| **m == *member));
-    zrevrank = rank(|set, member| set.iter().rev().position(|(_, m)| **m == *member));
+    zrank = rank(ZSet::rank);
+    zrevrank = rank(|set, member| Some(set.len() - 1 - set.rank(member)?));
 }
 
 /// `key member [WITHSCORE]`. Redis 7.2 added WITHSCORE. redis: zrankGenericCommand @7.0.15
@@ -270,13 +270,14 @@ variants! {
 pub fn zrandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_scores) = parse_random_options(&args[2..], b"withscores")?;
     let nested = server.uses_resp3(caller);
-    let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::zset)?;
-    let members: Vec<(Score, Bytes)> =
-        set.into_iter().flat_map(|z| z.iter().rev()).cloned().collect();
+    let found = server.lookup_read(cx, caller, &args[1]).cloned();
+    let set = check_type(found.as_ref(), Object::zset)?;
+    let len = set.map_or(0, ZSet::len);
+    let nth = |i: usize| set?.range(len - 1 - i..len - i).next();
     let Some(count) = count else {
-        let chosen = server.random_index(members.len()).map(|i| &members[i]);
+        let chosen = server.random_index(len).and_then(nth);
         return Ok(chosen.map_or(Value::Nil, |(_, member)| Value::bulk(member)));
     };
-    let chosen = server.random_indexes(members.len(), count).into_iter().map(|i| &members[i]);
+    let chosen = server.random_indexes(len, count).into_iter().filter_map(nth);
     Ok(members_reply(chosen.map(|(score, member)| (*score, &**member)), with_scores, nested))
 }

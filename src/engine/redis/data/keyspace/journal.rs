@@ -92,6 +92,7 @@ impl Keyspace {
     pub fn snapshot(&self) -> Keyspace {
         Keyspace {
             keys: self.keys.clone(),
+            listed: Trie::default(),
             expires: self.expires.clone(),
             inserted: self.inserted,
             bytes: self.bytes,

@@ -40,6 +40,9 @@ pub use zset::ZSet;
 pub struct Keyspace {
     /// Ordered by slot, then by hash. See [`sort_key`].
     keys: Trie<Entry>,
+    /// The keys of the slots that [`Keyspace::newest_keys`] has listed, by [`age_key`]. It has all
+    /// keys of a slot, or none.
+    listed: Trie<()>,
     /// Expiry times, as Unix times in ms.
     expires: Trie<u64>,
     /// The number of keys inserted since the database was last cleared.
@@ -169,7 +172,10 @@ impl Keyspace {
     /// Inserts a key, which must not exist yet.
     fn add_at(&mut self, place: u64, key: Bytes, entry: Entry) {
         self.bytes += entry_bytes(&key, &entry.object);
-        self.keys.insert_at(place, key, entry);
+        if has_slot(&self.listed, slot_of(place)) {
+            self.listed.add_at(age_key(slot_of(place), &entry), key.clone(), ());
+        }
+        self.keys.add_at(place, key, entry);
     }
 
     /// Removes a key and its expiry. redis: dbGenericDelete @7.0.15
@@ -179,9 +185,11 @@ impl Keyspace {
         }
         self.persist(key);
         self.record(key);
-        let removed = self.keys.remove_at(sort_key(key), key)?.object;
-        self.bytes -= entry_bytes(key, &removed);
-        Some(removed)
+        let place = sort_key(key);
+        let removed = self.keys.remove_at(place, key)?;
+        self.listed.remove_at(age_key(slot_of(place), &removed), key);
+        self.bytes -= entry_bytes(key, &removed.object);
+        Some(removed.object)
     }
 
     // ---- expiries -------------------------------------------------------------------------------
@@ -232,23 +240,31 @@ impl Keyspace {
 
     // ---- slots ----------------------------------------------------------------------------------
 
-    fn slot_entries(&self, slot: u16) -> impl Iterator<Item = (&Bytes, &Entry)> {
-        let from = self.keys.iter_from(first_sort_key(slot));
-        from.take_while(move |&(place, ..)| slot_of(place) == slot)
-            .map(|(_, key, entry)| (key, entry))
-    }
     /// redis: countKeysInSlot @7.0.15
     pub fn count_in_slot(&self, slot: u16) -> u64 {
-        self.slot_entries(slot).count() as u64
+        let is_last = slot == SLOTS - 1;
+        let end =
+            if is_last { self.len() } else { self.keys.count_before(first_sort_key(slot + 1)) };
+        end - self.keys.count_before(first_sort_key(slot))
     }
     /// Returns the keys in a slot, most recently inserted first.
     ///
     /// redis: cluster.c slotToKeyAddEntry @7.0.15
     /// deviates: loading an RDB file preserves this order; Redis inserts keys in hash table order.
     pub fn keys_in_slot(&self, slot: u16) -> Vec<&Bytes> {
-        let mut keys: Vec<_> = self.slot_entries(slot).collect();
+        let mut keys: Vec<_> = in_slot(&self.keys, slot).collect();
         keys.sort_unstable_by_key(|(_, entry)| std::cmp::Reverse(entry.sequence));
         keys.into_iter().map(|(key, _)| key).collect()
+    }
+    /// Like [`keys_in_slot`](Self::keys_in_slot), but keeps the order for later calls. A reshard
+    /// asks for a few keys at a time.
+    pub fn newest_keys(&mut self, slot: u16) -> impl Iterator<Item = &Bytes> {
+        if !has_slot(&self.listed, slot) {
+            for (key, entry) in in_slot(&self.keys, slot) {
+                self.listed.add_at(age_key(slot, entry), key.clone(), ());
+            }
+        }
+        in_slot(&self.listed, slot).map(|(key, ())| key)
     }
     /// Removes all keys in a slot and returns how many there were. redis: delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
@@ -284,7 +300,7 @@ impl Keyspace {
         (next, found.into_iter().map(|(key, entry)| (key, &entry.object)).collect())
     }
     pub fn nth_key(&self, n: u64) -> Option<&Bytes> {
-        self.keys.iter().nth(n as usize).map(|(key, _)| key)
+        self.keys.nth(n).map(|(key, _)| key)
     }
     /// Returns the approximate size of an RDB file with these keys. Transfer and load times depend
     /// on it.
@@ -303,6 +319,17 @@ pub fn sort_key(key: &[u8]) -> u64 {
 }
 fn first_sort_key(slot: u16) -> u64 {
     u64::from(slot) << HASH_BITS
+}
+/// Orders keys by their slot, and then from the newest to the oldest.
+fn age_key(slot: u16, entry: &Entry) -> u64 {
+    first_sort_key(slot) | !entry.sequence & (u64::MAX >> SLOT_BITS)
+}
+fn in_slot<T>(keys: &Trie<T>, slot: u16) -> impl Iterator<Item = (&Bytes, &T)> {
+    let from = keys.iter_from(first_sort_key(slot));
+    from.take_while(move |&(place, ..)| slot_of(place) == slot).map(|(_, key, value)| (key, value))
+}
+fn has_slot<T>(keys: &Trie<T>, slot: u16) -> bool {
+    !keys.is_empty() && in_slot(keys, slot).next().is_some()
 }
 /// Extracts the slot from a [`sort_key`].
 pub fn slot_of(place: u64) -> u16 {
@@ -374,6 +401,24 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(crate::base::fuzz::cases(256)))]
+
+        #[test]
+        fn lists_and_counts_a_slot_while_keys_come_and_go(
+            keys in prop::collection::vec("\\{[ab]\\}[a-m]{1,2}", 0..400),
+        ) {
+            let mut db = Keyspace::default();
+            let slot = key_slot(b"a");
+            for (step, key) in keys.iter().enumerate() {
+                if db.remove(key.as_bytes()).is_none() {
+                    db.set(key.as_bytes(), value("v"));
+                }
+                if step % 50 == 3 {
+                    let listed = Vec::from_iter(db.newest_keys(slot).cloned());
+                    prop_assert!(listed.iter().eq(db.keys_in_slot(slot)));
+                    prop_assert_eq!(db.count_in_slot(slot), listed.len() as u64);
+                }
+            }
+        }
 
         #[test]
         fn finds_every_permanent_key_in_a_scan_while_others_come_and_go(

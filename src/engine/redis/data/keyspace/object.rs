@@ -311,6 +311,12 @@ impl Hash {
         }
         old.is_some()
     }
+    pub fn nth(&self, n: usize) -> Option<(&Bytes, &Bytes)> {
+        match &self.fields {
+            Fields::Listpack(pairs) => pairs.get(n).map(|(field, value)| (field, value)),
+            Fields::Table(table) => table.nth(n as u64),
+        }
+    }
     pub fn iter(&self) -> Box<dyn Iterator<Item = (&Bytes, &Bytes)> + '_> {
         match &self.fields {
             Fields::Listpack(pairs) => Box::new(pairs.iter().map(|(k, v)| (k, v))),
@@ -386,7 +392,6 @@ impl Set {
                     }
                 }
             }
-            Members::Table(table) if table.contains(member) => false,
             Members::Table(table) => table.insert(Bytes::from(member), ()).is_none(),
         };
         if added {
@@ -418,6 +423,12 @@ impl Set {
         }
         removed
     }
+    pub fn nth(&self, n: usize) -> Option<Bytes> {
+        match &self.members {
+            Members::Intset(numbers) => numbers.get(n).map(|n| Bytes::from(n.to_string())),
+            Members::Table(table) => table.nth(n as u64).map(|(member, ())| member.clone()),
+        }
+    }
     pub fn iter(&self) -> Box<dyn Iterator<Item = Vec<u8>> + '_> {
         match &self.members {
             Members::Intset(numbers) => {
@@ -430,8 +441,6 @@ impl Set {
 
 #[cfg(test)]
 mod tests {
-    use std::ops::Bound;
-
     use super::*;
 
     fn b(text: &str) -> Bytes {
@@ -495,12 +504,7 @@ mod tests {
         z.set(b"c", Score::from_int(3));
         let all: Vec<_> = z.iter().map(|(_, m)| m.clone()).collect();
         assert_eq!(all, [b("a"), b("b"), b("c")]);
-        let end = |score, member| Bound::Excluded((Score::from_int(score), b(member)));
-        assert_eq!(
-            z.between(end(2, "a"), end(3, "c")).map(|(_, m)| m.clone()).collect::<Vec<_>>(),
-            [b("b")]
-        );
-        assert_eq!(z.between(end(3, "c"), end(2, "a")).count(), 0);
+        assert_eq!([z.rank(b"a"), z.rank(b"c"), z.rank(b"d")], [Some(0), Some(2), None]);
         for m in ["a", "b", "c"] {
             assert!(z.remove(m.as_bytes()));
         }

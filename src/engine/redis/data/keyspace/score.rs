@@ -48,11 +48,6 @@ impl Score {
         Score(if product.is_nan() { 0.0 } else { product })
     }
 
-    /// Returns the next larger representable score.
-    pub fn next_up(self) -> Option<Score> {
-        (self != Score::MAX).then(|| Score(self.0.next_up()))
-    }
-
     pub fn from_bits(bits: u64) -> Option<Score> {
         let value = f64::from_bits(bits);
         (!value.is_nan()).then_some(Score(value))

@@ -19,14 +19,27 @@ const MAX_LEAF: usize = 64;
 #[derive(Clone, Debug)]
 pub struct Trie<T> {
     root: Option<Arc<Node<T>>>,
-    len: u64,
 }
 
+/// No node is empty.
 #[derive(Clone, Debug)]
 enum Node<T> {
     /// The items, ordered by place, then by key.
     Leaf(Vec<Item<T>>),
-    Branch([Option<Arc<Node<T>>>; CHILDREN]),
+    Branch {
+        /// The number of items below it.
+        len: u64,
+        children: [Option<Arc<Node<T>>>; CHILDREN],
+    },
+}
+
+impl<T> Node<T> {
+    fn len(&self) -> u64 {
+        match self {
+            Node::Leaf(leaf) => leaf.len() as u64,
+            Node::Branch { len, .. } => *len,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -55,11 +68,13 @@ fn child_index(place: u64, depth: u32) -> usize {
 }
 
 fn split<T>(leaf: Vec<Item<T>>, depth: u32) -> Node<T> {
+    let len = leaf.len() as u64;
     let mut parts: [Vec<Item<T>>; CHILDREN] = std::array::from_fn(|_| Vec::new());
     for item in leaf {
         parts[child_index(item.sort_key, depth)].push(item);
     }
-    Node::Branch(parts.map(|part| (!part.is_empty()).then(|| Arc::new(Node::Leaf(part)))))
+    let children = parts.map(|part| (!part.is_empty()).then(|| Arc::new(Node::Leaf(part))));
+    Node::Branch { len, children }
 }
 
 /// Hashes a key without a seed, so the result is the same in every run.
@@ -79,16 +94,51 @@ pub fn hash(bytes: &[u8]) -> u64 {
 
 impl<T> Default for Trie<T> {
     fn default() -> Self {
-        Trie { root: None, len: 0 }
+        Trie { root: None }
     }
 }
 
 impl<T> Trie<T> {
     pub fn len(&self) -> u64 {
-        self.len
+        self.root.as_deref().map_or(0, Node::len)
     }
     pub fn is_empty(&self) -> bool {
-        self.len == 0
+        self.root.is_none()
+    }
+
+    /// Returns the item that [`iter`](Self::iter) yields after `n` others.
+    pub fn nth(&self, mut n: u64) -> Option<(&Bytes, &T)> {
+        let mut node = self.root.as_deref()?;
+        loop {
+            match node {
+                Node::Leaf(leaf) => return leaf.get(n as usize).map(|it| (&it.key, &it.value)),
+                Node::Branch { children, .. } => {
+                    let mut children = children.iter().flatten();
+                    node = children.next()?;
+                    while n >= node.len() {
+                        n -= node.len();
+                        node = children.next()?;
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns the number of items whose place is less than `place`.
+    pub fn count_before(&self, place: u64) -> u64 {
+        let mut count = 0;
+        let mut next = self.root.as_deref();
+        let mut depth = 0;
+        while let Some(Node::Branch { children, .. }) = next {
+            let index = child_index(place, depth);
+            count += children[..index].iter().flatten().map(|child| child.len()).sum::<u64>();
+            next = children[index].as_deref();
+            depth += 1;
+        }
+        if let Some(Node::Leaf(leaf)) = next {
+            count += leaf.partition_point(|item| item.sort_key < place) as u64;
+        }
+        count
     }
 
     pub fn get(&self, key: &[u8]) -> Option<&T> {
@@ -100,7 +150,9 @@ impl<T> Trie<T> {
         loop {
             match node {
                 Node::Leaf(leaf) => return search(leaf, place, key).ok().map(|i| &leaf[i].value),
-                Node::Branch(children) => node = children[child_index(place, depth)].as_deref()?,
+                Node::Branch { children, .. } => {
+                    node = children[child_index(place, depth)].as_deref()?
+                }
             }
             depth += 1;
         }
@@ -127,7 +179,7 @@ impl<T> Trie<T> {
                 Node::Leaf(leaf) => {
                     Level::Leaf(leaf[leaf.partition_point(|item| item.sort_key < from)..].iter())
                 }
-                Node::Branch(children) => {
+                Node::Branch { children, .. } => {
                     let i = child_index(from, depth);
                     next = children[i].as_deref();
                     Level::Branch(children[i + 1..].iter())
@@ -183,7 +235,7 @@ impl<T: Clone> Trie<T> {
         loop {
             match node {
                 Node::Leaf(leaf) => return Some(leaf),
-                Node::Branch(children) => {
+                Node::Branch { children, .. } => {
                     node = Arc::make_mut(children[child_index(place, depth)].as_mut()?)
                 }
             }
@@ -192,9 +244,15 @@ impl<T: Clone> Trie<T> {
     }
 
     pub fn insert(&mut self, key: Bytes, value: T) -> Option<T> {
-        self.insert_at(hash(&key), key, value)
+        let place = hash(&key);
+        if let Some(old) = self.get_mut_at(place, &key) {
+            return Some(std::mem::replace(old, value));
+        }
+        self.add_at(place, key, value);
+        None
     }
-    pub fn insert_at(&mut self, place: u64, key: Bytes, value: T) -> Option<T> {
+    /// Inserts a key, which must not exist yet.
+    pub fn add_at(&mut self, place: u64, key: Bytes, value: T) {
         let empty = || Arc::new(Node::Leaf(Vec::new()));
         let mut node = Arc::make_mut(self.root.get_or_insert_with(empty));
         let mut depth = 0;
@@ -206,18 +264,14 @@ impl<T: Clone> Trie<T> {
                 *node = split(std::mem::take(leaf), depth);
             }
             match node {
-                Node::Leaf(leaf) => match search(leaf, place, &key) {
-                    Ok(i) => return Some(std::mem::replace(&mut leaf[i].value, value)),
-                    Err(i) => {
-                        leaf.insert(i, Item { sort_key: place, key, value });
-                        self.len += 1;
-                        return None;
-                    }
-                },
-                Node::Branch(children) => {
-                    node = Arc::make_mut(
-                        children[child_index(place, depth)].get_or_insert_with(empty),
-                    );
+                Node::Leaf(leaf) => {
+                    let index = search(leaf, place, &key).expect_err("the key is new");
+                    return leaf.insert(index, Item { sort_key: place, key, value });
+                }
+                Node::Branch { len, children } => {
+                    *len += 1;
+                    let child = children[child_index(place, depth)].get_or_insert_with(empty);
+                    node = Arc::make_mut(child);
                 }
             }
             depth += 1;
@@ -228,13 +282,24 @@ impl<T: Clone> Trie<T> {
         self.remove_at(hash(key), key)
     }
     pub fn remove_at(&mut self, place: u64, key: &[u8]) -> Option<T> {
-        let leaf = self.leaf_mut(place)?;
-        let removed = leaf.remove(search(leaf, place, key).ok()?);
-        self.len -= 1;
-        if self.len == 0 {
-            self.root = None;
+        let value = self.get_at(place, key)?.clone();
+        let mut link = &mut self.root;
+        let mut depth = 0;
+        while link.as_ref()?.len() > 1 {
+            match Arc::make_mut(link.as_mut()?) {
+                Node::Leaf(leaf) => {
+                    leaf.remove(search(leaf, place, key).ok()?);
+                    return Some(value);
+                }
+                Node::Branch { len, children } => {
+                    *len -= 1;
+                    link = &mut children[child_index(place, depth)];
+                }
+            }
+            depth += 1;
         }
-        Some(removed.value)
+        *link = None;
+        Some(value)
     }
 }
 
@@ -252,7 +317,7 @@ impl<T: PartialEq> PartialEq for Trie<T> {
     fn eq(&self, other: &Self) -> bool {
         let is_shared =
             self.root.as_ref().zip(other.root.as_ref()).is_some_and(|(a, b)| Arc::ptr_eq(a, b));
-        is_shared || (self.len == other.len && self.iter().eq(other.iter()))
+        is_shared || (self.len() == other.len() && self.iter().eq(other.iter()))
     }
 }
 impl<T: Eq> Eq for Trie<T> {}
@@ -285,7 +350,7 @@ impl<'a, T> Iterator for Iter<'a, T> {
                 Some(None) => {}
                 Some(Some(node)) => self.stack.push(match &**node {
                     Node::Leaf(items) => Level::Leaf(items.iter()),
-                    Node::Branch(children) => Level::Branch(children.iter()),
+                    Node::Branch { children, .. } => Level::Branch(children.iter()),
                 }),
             }
         }
@@ -339,6 +404,11 @@ mod tests {
             kept.push((trie, model));
             for (trie, model) in kept {
                 prop_assert_eq!(content(&trie), model.clone());
+                for (n, (place, key, value)) in (0..).zip(trie.iter_from(0)) {
+                    prop_assert_eq!(trie.nth(n), Some((key, value)));
+                    prop_assert_eq!(trie.count_before(place), n);
+                }
+                prop_assert_eq!(trie.nth(trie.len()), None);
                 for k in model.keys() {
                     prop_assert_eq!(trie.get(k), model.get(k));
                 }

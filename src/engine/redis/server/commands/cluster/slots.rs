@@ -134,9 +134,7 @@ pub fn getkeysinslot(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Com
     };
     match (parse_slot(&args[2]), usize::try_from(count)) {
         (Some(slot), Ok(_)) if server.hides_slot(cx, slot) => Ok(Value::Array(Vec::new())),
-        (Some(slot), Ok(count)) => {
-            Ok(Value::bulks(server.db.keys_in_slot(slot).into_iter().take(count)))
-        }
+        (Some(slot), Ok(count)) => Ok(Value::bulks(server.db.newest_keys(slot).take(count))),
         _ => refuse("Invalid slot or number of keys"),
     }
 }

@@ -89,6 +89,8 @@ pub struct History {
     pub counts: Counts,
     /// The keys that the client has tried to write, by number.
     pub registers: SparseVec<Register>,
+    /// The same keys, in the order of their first write.
+    pub written_keys: Vec<u32>,
     /// Writes with an unknown outcome. Later writes to the same key may have been acknowledged.
     unknown_writes: BTreeSet<WriteId>,
     pub changes: Vec<Change>,
@@ -110,6 +112,9 @@ impl History {
 
     /// Begins a write and returns its number.
     pub fn begin_write(&mut self, key: u32, slot: u16) -> u32 {
+        if self.registers.get(key).is_none() {
+            self.written_keys.push(key);
+        }
         let register = self.registers.entry(key);
         register.slot = slot;
         debug_assert!(!register.in_flight, "one write at a time to a key");
@@ -196,6 +201,7 @@ impl History {
     /// Returns the memory needed for a copy of the history, in bytes.
     pub fn bytes(&self) -> usize {
         self.registers.bytes()
+            + size_of_val(&self.written_keys[..])
             + self.unknown_writes.len() * size_of::<WriteId>()
             + self.changes.len() * size_of::<Change>()
             + self.ack_times.bytes()
