@@ -1,6 +1,7 @@
 //! The form of a key in the CSV of `slot`. It is plain text that starts no formula in a
 //! spreadsheet, and it gives the same bytes back. The only escape is `\xHH`, for one byte.
 
+use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use crate::support::files::acts;
@@ -8,7 +9,18 @@ use crate::support::files::acts;
 /// Spreadsheets for East Asia also read the full-width ones.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
-pub fn escape(key: &[u8]) -> String {
+/// Returns UTF-8.
+pub fn escape(key: &[u8]) -> Cow<'_, [u8]> {
+    let is_plain = |byte: &u8| byte.is_ascii_graphic() && !matches!(byte, b'\\' | b';');
+    if key.iter().all(is_plain)
+        && !key.first().is_some_and(|&it| FORMULA_STARTS.contains(&it.into()))
+    {
+        return key.into();
+    }
+    escaped_text(key).into_bytes().into()
+}
+
+fn escaped_text(key: &[u8]) -> String {
     let mut text = String::with_capacity(key.len());
     for chunk in key.utf8_chunks() {
         let valid = chunk.valid();
@@ -56,7 +68,11 @@ fn escaped_byte(text: &[u8]) -> Option<(u8, &[u8])> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::*;
+    use super::{FORMULA_STARTS, unescape};
+
+    fn escape(key: &[u8]) -> String {
+        String::from_utf8(super::escape(key).into_owned()).unwrap()
+    }
 
     #[test]
     fn only_what_would_be_misread_is_escaped() {

@@ -38,10 +38,7 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
             }
             b'~' => return matches_after_any_text(rest, text, captured),
             _ => {
-                let synonym = SYNONYMS.iter().find(|(word, synonym)| {
-                    starts_with_word(phrase, word) && starts_with_word(text.as_bytes(), synonym)
-                });
-                if let Some((word, synonym)) = synonym {
+                if let Some((word, synonym)) = synonym(phrase, text.as_bytes()) {
                     phrase = &phrase[word.len()..];
                     text = &text[synonym.len()..];
                     continue;
@@ -80,9 +77,31 @@ impl<'a> Captures<'a> {
 }
 
 /// Matches a text against a pattern.
+#[inline]
 pub fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
+    if !may_match(phrase.as_bytes(), text.as_bytes()) {
+        return None;
+    }
     let mut captured = Captures::default();
     matches_phrase(phrase.as_bytes(), text, &mut captured).then_some(captured)
+}
+
+/// Rules out most patterns by their first letter.
+#[inline]
+fn may_match(phrase: &[u8], text: &[u8]) -> bool {
+    let (Some(own), Some(letter)) = (phrase.first(), text.first()) else { return true };
+    own.eq_ignore_ascii_case(letter)
+        || !own.is_ascii_alphabetic()
+        || synonym(phrase, text).is_some()
+}
+
+/// Returns the word with which the pattern begins, and its synonym, if the text begins with that.
+#[inline]
+fn synonym(phrase: &[u8], text: &[u8]) -> Option<(&'static [u8], &'static [u8])> {
+    let letter = text.first()?.to_ascii_lowercase();
+    SYNONYMS.into_iter().find(|(word, synonym)| {
+        synonym[0] == letter && starts_with_word(phrase, word) && starts_with_word(text, synonym)
+    })
 }
 
 /// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.

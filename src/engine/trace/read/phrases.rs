@@ -196,8 +196,7 @@ fn replicaof_enabled(fields: &Fields<'_>) -> Option<Fact> {
 
 /// Parses the text of a log line. Returns `None` if it matches none of the patterns.
 pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
-    let first_letter = text.bytes().next()?.to_ascii_lowercase();
-    for phrase in PHRASES.iter().filter(|phrase| may_begin_with(phrase.pattern, first_letter)) {
+    for phrase in PHRASES {
         let Some(captured) = captures(phrase.pattern, text) else { continue };
         let mut nodes = [NodeId::NONE; 2];
         for (to, id) in nodes.iter_mut().zip(captured.ids()) {
@@ -206,12 +205,4 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
         return (phrase.make)(&Fields { nodes, words: captured.words, numbers: captured.numbers });
     }
     None
-}
-
-/// Returns whether a text with this first letter, in lower case, can match a pattern. That rules
-/// out most patterns at little cost.
-fn may_begin_with(pattern: &str, letter: u8) -> bool {
-    let own = pattern.as_bytes()[0].to_ascii_lowercase();
-    // The synonyms: master and primary, replica and slave, redis and valkey.
-    own == letter || matches!((own, letter), (b'm', b'p') | (b'r', b's' | b'v'))
 }
