@@ -4,6 +4,8 @@ use super::{Workers, map_with};
 
 /// A rerun may use at least this multiple of the events that it is expected to need.
 const HEADROOM: u64 = 2;
+/// The number of reruns of unknown size that share the rest of the budget.
+const BATCH: usize = 8;
 
 /// The events that reruns may still dispatch.
 pub struct Budget<'a> {
@@ -35,6 +37,17 @@ impl<'a> Budget<'a> {
     /// Returns the number of reruns of this size that can still be afforded.
     pub fn affordable(&self, events: u64) -> usize {
         usize::try_from(self.left / (HEADROOM * events.max(1))).unwrap_or(usize::MAX)
+    }
+
+    /// Like [`Budget::spend`], if only the `fewest_events` of a rerun are known. The items take their
+    /// turns, so that a small budget finishes the first ones instead of cutting off all.
+    pub(super) fn spend_in_turn<I: Sync, T: Send + Sync>(
+        &mut self,
+        items: &[I],
+        fewest_events: u64,
+        rerun: impl Fn(&I, u64) -> Spent<T> + Sync,
+    ) -> Vec<Option<T>> {
+        items.chunks(BATCH).flat_map(|batch| self.spend(batch, fewest_events, &rerun)).collect()
     }
 
     /// Calls `rerun` for as many of the items as the budget allows, in their order. Each call gets

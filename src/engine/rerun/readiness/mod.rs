@@ -91,7 +91,7 @@ impl Victim {
 
 /// Returns the readiness for each victim. `None` if the budget has run out before.
 pub fn readiness(w: &World, victims: &[Victim], budget: &mut Budget<'_>) -> Vec<Option<Readiness>> {
-    let aftermaths = budget.spend(victims, w.dispatched(), |victim, limit| {
+    let aftermaths = budget.spend_in_turn(victims, w.dispatched(), |victim, limit| {
         let nodes = Vec::from_iter(w.node_hosts().filter(|&node| victim.includes(w, node)));
         worst_aftermath(w, &nodes, victim.fault(), limit)
     });
@@ -112,7 +112,9 @@ pub fn readiness_without(
     losses: &[Vec<HostId>],
     budget: &mut Budget<'_>,
 ) -> Vec<Option<Aftermath>> {
-    budget.spend(losses, w.dispatched(), |nodes, limit| worst_aftermath(w, nodes, &KILL, limit))
+    budget.spend_in_turn(losses, w.dispatched(), |nodes, limit| {
+        worst_aftermath(w, nodes, &KILL, limit)
+    })
 }
 
 /// Where chance would choose between replicas with different settings, each gets its turn.

@@ -9,6 +9,7 @@ use super::deployment::{Deployment, hosts};
 use super::fit;
 use super::heirs::{Flaw, Succession};
 use super::history::{HealthyDeployment, write_to_each_master};
+use super::loss_kinds::{LossKind, LossKinds};
 use super::process::saves;
 use super::restart::{self, Restart};
 use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
@@ -41,6 +42,7 @@ pub(crate) struct Examiner {
     processes: Vec<Process>,
     successions: Vec<Succession>,
     world: Option<World>,
+    kinds: LossKinds,
     /// How the replies of the world differ from the real ones, as sentences without a full stop.
     pub differences: Vec<String>,
     /// For each process of the survey, its position in `processes`.
@@ -66,19 +68,6 @@ struct Process {
     address: Option<Address>,
     id: Option<String>,
     is_sentinel: bool,
-    /// The first of the processes that share their data with this one.
-    shard: usize,
-    /// The first of the processes that have the same role, settings and state.
-    representative: usize,
-}
-
-/// Losses of one kind have the same effect. This has the members of each shard concerned.
-type LossKind = Vec<Vec<MemberKind>>;
-
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct MemberKind {
-    representative: usize,
-    is_lost: bool,
 }
 
 impl Examiner {
@@ -96,17 +85,18 @@ impl Examiner {
             let differences = fit::differences(deployment, evidence, world);
             examiner.differences = differences.iter().map(|it| it.describe(deployment)).collect();
             write_to_each_master(deployment, world);
+            // After a replay, nodes may differ in their links, their tables or their open slots.
+            let replay = &deployment.replay;
+            let is_replayed = !replay.preparations.is_empty() || !replay.last_actions.is_empty();
+            examiner.kinds =
+                if is_replayed { LossKinds::apart(world) } else { LossKinds::of(world) };
         }
-        for (index, node) in deployment.nodes.iter().enumerate() {
-            let equivalent =
-                examiner.world.as_ref().and_then(|w| first_equivalent(deployment, w, index));
+        for node in &deployment.nodes {
             examiner.processes.push(Process {
                 name: node.contact.name.clone(),
                 address: node.contact.address.clone(),
                 id: node.contact.id.clone(),
                 is_sentinel: node.is_sentinel(),
-                shard: node.master.unwrap_or(index),
-                representative: equivalent.unwrap_or(index),
             });
         }
         if let Some(mut world) = examiner.faithful_world().cloned() {
@@ -131,11 +121,10 @@ impl Examiner {
                     .node_id(HostId::new(index))
                     .map(|id| world.names.node_name(id).to_string()),
                 is_sentinel: node.sentinel.is_some(),
-                shard: index,
-                representative: index,
             });
         }
-        let mut examiner = Examiner { processes, ..Examiner::default() };
+        let mut examiner =
+            Examiner { processes, kinds: LossKinds::of(&world), ..Examiner::default() };
         examiner.try_restarts(&world);
         Examiner { world: Some(world), ..examiner }
     }
@@ -211,7 +200,7 @@ impl Examiner {
         for lost in losses {
             let lost = self.translate(&lost);
             if self.weak_heir(&lost).is_none() {
-                untried.entry(self.kind(&lost)).or_insert_with(|| hosts(&lost));
+                untried.entry(self.kinds.of_loss(&lost)).or_insert_with(|| hosts(&lost));
             }
         }
         untried.retain(|kind, _| !self.drills.contains_key(kind));
@@ -226,7 +215,7 @@ impl Examiner {
             return Some(Objection::WeakHeir(self.processes[heir].name.clone(), flaw));
         }
         self.world.as_ref()?;
-        let Aftermath { readiness, reason } = (*self.drills.get(&self.kind(lost))?)?;
+        let Aftermath { readiness, reason } = (*self.drills.get(&self.kinds.of_loss(lost))?)?;
         match (readiness, reason) {
             // This follows from a setting, whatever else differs.
             (Readiness::NoRecovery, Some(Reason::Refuses(Refusal::TooFewReplicas))) => {
@@ -247,7 +236,7 @@ impl Examiner {
         if self.weak_heir(lost).is_some() {
             return None;
         }
-        match (*self.drills.get(&self.kind(lost))?)?.readiness {
+        match (*self.drills.get(&self.kinds.of_loss(lost))?)?.readiness {
             Readiness::Ready { downtime: Dur::ZERO } => Some(Class::Survivable),
             Readiness::Ready { .. } => Some(Class::Degraded),
             _ => None,
@@ -257,40 +246,6 @@ impl Examiner {
     fn weak_heir(&self, lost: &[usize]) -> Option<(usize, Flaw)> {
         self.successions.iter().find_map(|succession| succession.weak_heir(lost))
     }
-
-    fn kind(&self, lost: &[usize]) -> LossKind {
-        let mut kind = Vec::new();
-        for shard in BTreeSet::from_iter(lost.iter().map(|&node| self.processes[node].shard)) {
-            let mut members = Vec::new();
-            for (index, process) in self.processes.iter().enumerate() {
-                if process.shard == shard {
-                    members.push(MemberKind {
-                        representative: process.representative,
-                        is_lost: lost.contains(&index),
-                    });
-                }
-            }
-            members.sort_unstable();
-            kind.push(members);
-        }
-        kind.sort_unstable();
-        kind
-    }
-}
-
-/// Returns the first running server with the role and the settings of this one. `None` if the
-/// process is no such server, or if it may differ in its links, its table or its open slots.
-fn first_equivalent(deployment: &Deployment, w: &World, process: usize) -> Option<usize> {
-    if !deployment.replay.preparations.is_empty() || !deployment.replay.last_actions.is_empty() {
-        return None;
-    }
-    let traits = |node: usize| {
-        let server = w.server(HostId::new(node))?;
-        let owns_slots = deployment.nodes[node].heads_shard();
-        (!deployment.is_cut(node)).then_some((owns_slots, server.repl.state, &server.conf))
-    };
-    let own = traits(process)?;
-    (0..deployment.nodes.len()).find(|&other| traits(other) == Some(own))
 }
 
 impl Objection {

@@ -31,6 +31,7 @@ mod info;
 mod known;
 mod links;
 mod lookup;
+mod loss_kinds;
 mod meanings;
 mod node;
 mod process;
