@@ -16,7 +16,7 @@
 //! use slotscope::slot::{Keys, key_slot, key_slots};
 //!
 //! assert_eq!(key_slot(b"{user:1000}.cart"), key_slot(b"user:1000"));
-//! // Batches are several times as fast. This one contains `foo` and `bar`.
+//! // Short keys are hashed faster in a batch. This one contains `foo` and `bar`.
 //! let mut slots = [0; 2];
 //! key_slots(&Keys::packed(b"foobar", &[0, 3, 6])?, &mut slots);
 //! assert_eq!(slots, [12182, 5061]);
@@ -94,9 +94,9 @@
 //!
 //! # Later releases
 //!
-//! What this documentation shows keeps working. If that ever has to change, `CHANGELOG.md` has the
-//! upgrade step. Everything else changes freely, even if the compiler lets you reach it: the crate
-//! `slotscope-engine`, and the members of a re-exported type that its module does not mention.
+//! The API in this documentation is stable. If it ever has to change, `CHANGELOG.md` says how to
+//! upgrade. Everything else may change in any release, even if it is `pub`. That includes the crate
+//! `slotscope-engine`, and any member of a re-exported type that the module's documentation omits.
 //!
 //! To read the source, begin with the map in `book/src/internals/map.md`.
 
