@@ -387,6 +387,10 @@ fn describe_loss(outcome: &RehearsalOutcome, directory: &Directory) -> Option<St
             "{no_loss}, but old data that only {names} had is discarded.",
             "{no_loss}，但只有 {names} 才有的旧数据会被丢弃。"
         ),
+        Some(lost) if outcome.still_lost > 0 => {
+            let writes = counted(lost, "more write", "次写入");
+            tr!("This plan loses up to {writes}.", "此方案最多再丢失 {writes}。")
+        }
         Some(lost) => {
             let writes = counted(lost, "acknowledged write", "次已确认的写入");
             tr!("This plan loses up to {writes}.", "此方案最多丢失 {writes}。")

@@ -73,7 +73,7 @@ fn describe_fault_of(w: &World, fault: &Entry, node: &str) -> String {
         FaultKind::EmptyDisk => {
             tr!("the start of {node} with an empty disk at {at}", "{node} 在 {at} 时以空磁盘启动")
         }
-        FaultKind::Shutdown => tr!("the shutdown of {node} at {at}", "{node} 在 {at} 时关闭"),
+        FaultKind::Shutdown => tr!("the order to stop {node} at {at}", "{at} 时让 {node} 关闭"),
         FaultKind::Pause => tr!("the pause of {node} at {at}", "{node} 在 {at} 时被暂停"),
         FaultKind::SlowCommand => {
             tr!("the slow command on {node} at {at}", "{node} 在 {at} 时执行慢命令")

@@ -142,6 +142,9 @@ impl Experience {
     /// Returns the sentences about replication, except for a topic that the report already has.
     pub fn sentences_except(&self, w: &World, covered: Option<Topic>) -> Vec<String> {
         let mut topics = Vec::new();
+        if self.tool_failure.is_some() {
+            topics.push(Topic::Tool);
+        }
         if self.syncs.full() > 0 {
             topics.push(Topic::Sync);
         }

@@ -133,6 +133,6 @@ pub(crate) fn describe_setback(setback: Setback) -> String {
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
         }
-        Setback::Failed => tr!("most requests got an error", "大多数请求收到错误"),
+        Setback::Failed => tr!("the requests failed or timed out", "请求失败或超时"),
     }
 }

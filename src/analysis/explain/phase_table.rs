@@ -113,6 +113,9 @@ impl Recap {
             Phase::Request => tr!("until {old} pauses writes", "直到 {old} 暂停写入"),
             Phase::Offset => tr!("{old} sends its last offset", "{old} 发来最终的偏移量"),
             Phase::CatchUp => tr!("{} gets all of the data", "{} 收到全部数据", new?),
+            Phase::Start if self.leader.is_none() && self.milestones.asked.is_none() => {
+                tr!("{old} waits for {} to catch up", "{old} 等待 {} 追平数据", new?)
+            }
             Phase::Start => tr!("{} starts the failover", "{} 发起故障转移", candidate?),
             Phase::Votes => {
                 let votes = counted(self.votes?, "vote", "票");

@@ -9,7 +9,7 @@ use super::words::has_figure;
 use super::{Change, Help, Hindsight, Original};
 use crate::scenario::Directives;
 use engine::rerun::gain::{Differences, is_reduced};
-use engine::rerun::{Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
+use engine::rerun::{Amount, Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
 use engine::world::plan::Plan;
 
 /// Other seeds are tried in rounds of this size.
@@ -187,7 +187,15 @@ impl ChangeSearch {
                 self.found.untried.push(change);
                 continue;
             };
-            let is_smaller = |&kind: &_| is_reduced(before.amount(kind), run.harm.amount(kind));
+            // A client that cannot write during an outage is no longer stuck, but no better off.
+            let gap = |run: &Rerun| Amount::plain(run.longest_gap.unwrap_or_default().0);
+            let has_shorter_gap = is_reduced(gap(&self.found.original), gap(&run));
+            let has_more_downtime =
+                is_reduced(run.harm.amount(HarmKind::Downtime), before.amount(HarmKind::Downtime));
+            let is_smaller = |&kind: &_| {
+                is_reduced(before.amount(kind), run.harm.amount(kind))
+                    && (kind != HarmKind::StuckClient || has_shorter_gap || !has_more_downtime)
+            };
             let reduced = Vec::from_iter(before.kinds().filter(is_smaller));
             let rises = self.with_own_seed(&run, None).rises_in_first_pair();
             if !run.has_faults_of(&self.found.original, &self.plan) {

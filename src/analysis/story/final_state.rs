@@ -7,7 +7,7 @@ use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::machines::nodes_of_links;
 use crate::analysis::explain::outage::names;
 use crate::analysis::explain::summary::Lost;
-use engine::base::tr;
+use engine::base::{Dur, tr};
 use engine::check::recovery::struggling_clients;
 use engine::redis::repl::LinkState;
 use engine::redis::tools::clients::history::Setback;
@@ -68,6 +68,11 @@ pub(super) fn server_facts(
         }
     }
     facts.extend(network_facts(w));
+    let slow = Vec::from_iter(w.node_hosts().filter(|&node| w.hosts[node].slow_disk > Dur::ZERO));
+    if !slow.is_empty() {
+        let slow = names(w, &slow);
+        facts.push(tr!("the disk of {slow} is slow", "{slow} 的磁盘很慢"));
+    }
     facts.extend(replica_facts(w, diagnosis));
     facts.extend(master_facts(w, diagnosis));
     facts

@@ -38,7 +38,7 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, outages: usize, ma
         }
     }
     if !harmful.is_empty() && max_rows > helps.len() {
-        table.row([Cell::new(Tone::Dim, tr!("These make it worse:", "以下改动反而更糟："))]);
+        table.row([Cell::new(Tone::Dim, tr!("Worse with this seed:", "用这个种子反而更糟："))]);
     }
     for (change, run, kind) in harmful.iter().take(max_rows.saturating_sub(helps.len())) {
         add_change(&mut table, Tone::Plain, change, run);

@@ -15,6 +15,8 @@ enum Share {
     /// The failure had been noticed, but too few could confirm it.
     Agreement,
     Retry,
+    /// The winner was frozen or cut off when the others agreed.
+    LateNews,
     Election,
     HandOver,
     Promotion,
@@ -28,6 +30,9 @@ pub(super) fn share_sentence(recap: &Recap) -> Option<String> {
         Share::Detection => tr!("Detecting the failure", "发现故障"),
         Share::Agreement => tr!("Waiting for enough nodes to agree", "等待足够多的节点同意"),
         Share::Retry => tr!("Failed attempts and their pauses", "失败的尝试及其后的等待"),
+        Share::LateNews => {
+            tr!("Waiting for a replica to hear of the failure", "等待从节点得知故障")
+        }
         Share::Election => tr!("The election", "选举"),
         Share::HandOver => tr!("Handing over", "交接"),
         Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
@@ -48,6 +53,9 @@ fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
             Phase::Wait => Share::Command,
             Phase::FailedAttempt => Share::Retry,
             Phase::ElectionDelay if recap.is_retry => Share::Retry,
+            Phase::ElectionDelay if recap.late_news.is_some_and(|it| it * 2 > time.length()) => {
+                Share::LateNews
+            }
             Phase::ElectionDelay | Phase::Votes => Share::Election,
             Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
             Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,

@@ -61,7 +61,7 @@ pub(super) fn with_findings(
         if let Some(reruns) = &found.reruns {
             reruns.add_readiness(&mut report, run.world);
             report.blank();
-            reruns.add_causes(&mut report, run.world);
+            reruns.add_causes(&mut report, run.world, if plan == PlanSize::Steps { 2 } else { 1 });
             if let Some(hindsight) = hindsight {
                 helps::add(&mut report, hindsight, summary.account.outages.len(), max_rows);
             }

@@ -14,9 +14,6 @@ use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, HarmKind};
 use engine::world::World;
 
-/// The number of sentences about causes without `-v`.
-const MAX_CAUSES: usize = 2;
-
 pub(super) struct Reruns {
     /// `None` if the budget was too small.
     pub causes: Option<Causes>,
@@ -45,7 +42,7 @@ impl Reruns {
     }
 
     /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
-    pub fn add_causes(&self, report: &mut Report, w: &World) {
+    pub fn add_causes(&self, report: &mut Report, w: &World, most: usize) {
         let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
         let mut groups: Vec<(String, Vec<String>)> = Vec::new();
         for (&kind, faults) in &causes.0 {
@@ -58,7 +55,7 @@ impl Reruns {
                 None => groups.push((faults, vec![harm_noun(kind)])),
             }
         }
-        let most = if report.is_verbose() { groups.len() } else { MAX_CAUSES };
+        let most = if report.is_verbose() { groups.len() } else { most };
         for (faults, harms) in groups.iter().take(most) {
             let harms = listed(harms);
             report.text(tr!("Main cause of {harms}: {faults}.", "{harms}的主要原因：{faults}。"));

@@ -28,7 +28,7 @@ const CLIENT_WINDOW: Dur = Dur::secs(2);
 const OUT_OF_SYNC: &str = "still syncing|not in sync|still follow";
 const TWO_MASTERS: &str =
     "masters at the same time|second master|masters too|still claim|still act";
-const DISAGREEMENT: &str = "disagree|outdated view|are cut|not all nodes know|new id";
+const DISAGREEMENT: &str = "disagree|outdated view|not monitor|are cut|not all nodes know|new id";
 
 type FactTest = fn(&Fact) -> bool;
 
@@ -98,7 +98,7 @@ impl FinishedRun {
         }
         masters.retain(|&master| w.claimed(master).is_none_or(|slots| !slots.is_empty()));
         for &master in masters.iter().filter(|&&master| !has_replica_in_sync(w, master)) {
-            add(&[master], &format!("no replica in sync|are cut|outdated view|{TWO_MASTERS}"));
+            add(&[master], &format!("no replica in sync|are cut|outdated view|not monitor|{TWO_MASTERS}"));
         }
         let first_masters =
             w.plan.nodes.iter().filter(|it| it.sentinel.is_none() && it.conf.replicaof.is_none());

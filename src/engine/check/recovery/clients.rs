@@ -31,7 +31,10 @@ pub fn struggling_clients(w: &World) -> Vec<(HostId, Setback)> {
         let now = w.hosts[host].clock.read(w.now());
         let setback = match w.sentinel_client(host) {
             Some(writer) => writer.current_setback(now),
-            None => w.client(host).and_then(|client| client.app()?.current_setback(now)),
+            None => w.client(host).and_then(|client| {
+                let app = client.app()?;
+                app.current_setback(now).or(app.is_clogged(now).then_some(Setback::Waited))
+            }),
         };
         found.extend(setback.map(|setback| (host, setback)));
     }

@@ -238,6 +238,12 @@ impl App {
         self.history.outages.current_failure().or(overdue)
     }
 
+    /// Returns whether new writes are dropped, because reads that hang have taken all the room.
+    pub(crate) fn is_clogged(&self, now: NodeTime) -> bool {
+        let hangs = |lane: &Lane| lane.is_in_flight() && now.since(lane.began) >= LONG_WAIT;
+        self.running && self.history.counts.dropped > 0 && self.lanes.iter().all(hangs)
+    }
+
     /// Returns the group and the start of each write that has been in flight for long.
     fn overdue_writes(&self, now: NodeTime) -> impl Iterator<Item = (u16, NodeTime)> {
         let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
