@@ -68,6 +68,12 @@ struct LossGroup {
     outages: Outages,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Losses {
+    Single,
+    Double,
+}
+
 /// Equivalent losses that a rearranged layout survives.
 struct FixedLosses {
     /// The loss that is simulated.
@@ -138,8 +144,9 @@ pub const MOST_NODES: usize = 4_000;
 /// The properties that determine how the cluster handles a failure.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct EquivalenceKey {
-    /// The number of surviving replicas of each lost master, in ascending order.
-    replicas_left: Vec<usize>,
+    /// The number of lost masters, by the number of their surviving replicas. Large numbers are
+    /// rounded, so that zones of 33 and of 34 masters are simulated once.
+    lost_masters: BTreeMap<usize, u32>,
     /// At most [`MANY_VOTES`].
     spare_votes: u32,
     fault: &'static str,
@@ -150,6 +157,8 @@ struct EquivalenceKey {
 /// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no
 /// difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
+/// The precision of a number of lost masters.
+const SIGNIFICANT_BITS: u32 = 4;
 
 impl<'a> Survey<'a> {
     /// Checks the loss of each unit. If `with_doubles` is set and the cluster has at most
@@ -341,11 +350,6 @@ impl<'a> Survey<'a> {
         self.objections.get(&case.units)
     }
 
-    /// Returns the number of simulations that [`Survey::simulate`] will run.
-    pub fn simulations(&self, trials: u64) -> u64 {
-        self.groups.len() as u64 * trials
-    }
-
     /// Simulates one representative of each group of equivalent losses, with `trials` different
     /// seeds, and in the world of the examiner if it has one. The observer can stop this early.
     ///
@@ -353,20 +357,25 @@ impl<'a> Survey<'a> {
     /// If the cluster does not form.
     pub fn simulate(
         &mut self,
+        losses: Losses,
         examiner: &Examiner,
         timeout_ms: u64,
         trials: u64,
         observer: &impl Observer,
     ) -> Result<(), Error> {
-        observer.expects(self.simulations(trials));
-        let strikes = Vec::from_iter(self.groups.iter().map(|group| group.strike.clone()));
+        let last_of_singles = self.singles.iter().filter_map(|case| case.group).max();
+        let (singles, doubles) =
+            self.groups.split_at_mut(last_of_singles.map_or(0, |last| last as usize + 1));
+        let groups = if losses == Losses::Single { singles } else { doubles };
+        observer.expects(groups.len() as u64 * trials);
+        let strikes = Vec::from_iter(groups.iter().map(|group| group.strike.clone()));
         let known = match examiner.timing_world() {
             Some(w) => Vec::from_iter(strikes.iter().map(|Strike { lost, fault }| {
                 outages_in(w, &examiner.nodes(lost), fault, trials, observer)
             })),
             None => outages(self.layout, &self.shards, &strikes, timeout_ms, trials, observer)?,
         };
-        for (group, outages) in self.groups.iter_mut().zip(known) {
+        for (group, outages) in groups.iter_mut().zip(known) {
             group.outages = outages;
         }
         Ok(())
@@ -494,17 +503,20 @@ fn equivalence_key(shards: &Shards, strike: &Strike, timeouts: &[u64]) -> Equiva
     let Strike { lost, fault } = strike;
     let summary = shards.summarise_loss(lost);
     let mut key = EquivalenceKey {
-        replicas_left: Vec::new(),
+        lost_masters: BTreeMap::new(),
         spare_votes: summary.votes.saturating_sub(summary.needed).min(MANY_VOTES),
         fault: fault.name,
         timeouts: Vec::new(),
     };
     for &master in lost.iter().filter(|&&node| shards.is_voter(node)) {
         let left = shards.replicas(master).iter().filter(|replica| !lost.contains(replica));
-        key.replicas_left.push(left.clone().count());
+        *key.lost_masters.entry(left.clone().count()).or_default() += 1;
         key.timeouts.extend([&master].into_iter().chain(left).filter_map(|&it| timeouts.get(it)));
     }
-    key.replicas_left.sort_unstable();
+    for count in key.lost_masters.values_mut() {
+        let step = 1 << count.ilog2().saturating_sub(SIGNIFICANT_BITS - 1);
+        *count -= *count % step;
+    }
     key
 }
 
@@ -559,7 +571,7 @@ pub(super) mod tests {
         // either two nodes or two hosts.
         assert_eq!((s.singles.len(), s.doubles.len()), (180, 120 * 119 / 2 + 60 * 59 / 2));
         // Four kinds of losses need a simulation: one master or two, with or without the host.
-        assert_eq!(s.simulations(20), 4 * 20);
+        assert_eq!(s.groups.len(), 4);
         assert_eq!(s.progress(20).1, 180 + 120 * 119 / 2 + 60 * 59 / 2);
     }
 
@@ -568,7 +580,7 @@ pub(super) mod tests {
         let l = ring(3, &["a", "b", "c"]);
         let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
         let observer = Counter(AtomicU64::new(0), 40);
-        s.simulate(&Examiner::default(), 1000, 50, &observer).unwrap();
+        s.simulate(Losses::Single, &Examiner::default(), 1000, 50, &observer).unwrap();
         let (tried, all) = s.progress(50);
         let known = s.groups.iter().map(|group| group.outages.trials()).min().unwrap();
         assert!((1..50).contains(&known) && tried < all, "{known} {tried} {all}");
@@ -587,8 +599,14 @@ pub(super) mod tests {
                 m.no_failover = false;
             }
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
-            s.simulate(&Examiner::default(), 1000, 1, &Counter(AtomicU64::new(0), u64::MAX))
-                .unwrap();
+            s.simulate(
+                Losses::Single,
+                &Examiner::default(),
+                1000,
+                1,
+                &Counter(AtomicU64::new(0), u64::MAX),
+            )
+            .unwrap();
             // Disable replica migration, because the survey's rules ignore it.
             let formed = |l: &Layout| {
                 Base::new_cancellable(l, 1000, seed, ReplicaMigration::Off, &|| true)

@@ -17,7 +17,7 @@ use crate::cli::output;
 use crate::operate::what_if::advice::cluster::{ClusterAdvice, find_advice, is_master_down};
 use crate::operate::what_if::evidence::Reading;
 use crate::operate::what_if::loss::{Kind, Unit};
-use crate::operate::what_if::survey::{Case, Survey};
+use crate::operate::what_if::survey::{Case, Losses, Survey};
 use crate::operate::what_if::trouble::{Objection, Surveyed};
 use crate::operate::what_if::{Class, Layout};
 use engine::base::Error;
@@ -57,7 +57,17 @@ pub(super) fn run(
     present.prepare_survey(args, &reading.evidence, &Vec::from_iter(surveyed));
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.submit_to(&mut present.examiner, &job);
-    survey.simulate(&present.examiner, args.node_timeout(), args.trials, &job)?;
+    survey.simulate(Losses::Single, &present.examiner, args.node_timeout(), args.trials, &job)?;
+    // The short report only counts the double failures.
+    if args.format == Format::Json || output::report().is_verbose() {
+        survey.simulate(
+            Losses::Double,
+            &present.examiner,
+            args.node_timeout(),
+            args.trials,
+            &job,
+        )?;
+    }
     // Changes are sought by the rules of the layout, so those must agree with the drills.
     let is_overruled = survey.singles.iter().any(|case| survey.is_overruled(case));
     let advice = if present.is_healthy() && !is_overruled {

@@ -199,7 +199,7 @@ impl Examiner {
         let mut untried = BTreeMap::new();
         for lost in losses {
             let lost = self.translate(&lost);
-            if self.weak_heir(&lost).is_none() {
+            if self.weak_heir(&lost).is_none() && !self.kinds.takes_whole_shard(world, &lost) {
                 untried.entry(self.kinds.of_loss(&lost)).or_insert_with(|| hosts(&lost));
             }
         }

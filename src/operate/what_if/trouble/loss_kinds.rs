@@ -68,6 +68,14 @@ impl LossKinds {
         kinds
     }
 
+    /// Returns whether a loss takes a master with slots and all of its replicas. A drill would only
+    /// wait for its time limit.
+    pub fn takes_whole_shard(&self, w: &World, lost: &[usize]) -> bool {
+        let has_slots = |node| w.claimed(HostId::new(node)).is_some_and(|slots| !slots.is_empty());
+        let is_gone = |head: usize| self.shards[head].iter().all(|node| lost.contains(node));
+        lost.iter().any(|&node| has_slots(node) && is_gone(node))
+    }
+
     pub fn of_loss(&self, lost: &[usize]) -> LossKind {
         let member = |node: &usize| MemberKind {
             representative: self.representatives[*node],
