@@ -193,7 +193,9 @@ impl EscapedStdout {
         }
         let rest = self.buffer.split_off(bytes);
         let lines = std::mem::replace(&mut self.buffer, rest);
-        let escaped = (self.escape)(&String::from_utf8_lossy(&lines)).into_owned();
+        let text = String::from_utf8(lines)
+            .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned());
+        let escaped = (self.escape)(&text);
         let written = self.stdout.write_all(escaped.as_bytes()).and_then(|()| self.stdout.flush());
         if let Err(error) = written {
             let kind = error.kind();

@@ -182,7 +182,7 @@ pub fn key_slot(key: &[u8]) -> u16 {
 /// Writes the hash slots of the keys to `out`, in order. Stops at the end of `out` and returns the
 /// number of slots written.
 ///
-/// For short keys, this is several times as fast as a loop over [`key_slot`]. Long keys take the
+/// For short keys, this is at least twice as fast as a loop over [`key_slot`]. Long keys take the
 /// same time either way.
 pub fn key_slots(keys: &Keys<'_>, out: &mut [u16]) -> usize {
     selected().kernel.slots(keys, out)

@@ -11,7 +11,7 @@ use crate::keys::{
     braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
 };
 use crate::lab::report::rows::without_formula;
-use crate::slot::{SLOTS, TagRule, hash_tag, key_slot};
+use crate::slot::{TagRule, hash_tag, key_slot};
 use crate::support::files::table::write_row;
 use crate::support::report::{Column, Report, Table, Tone};
 use engine::base::{Error, Localized, localized, tr};
@@ -127,15 +127,15 @@ pub fn print_csv(
     output::print(|out| {
         let mut table = csv::Writer::from_writer(out);
         write_row(&mut table, ["key", "slot", "owner"])?;
-        let mut cells_of_slots = Vec::new();
-        for slot in 0..SLOTS {
-            let owner = layout.owner(slot).map_or("", |master| &master.name);
-            cells_of_slots.push([slot.to_string(), without_formula(owner)]);
-        }
+        let mut digits = itoa::Buffer::new();
         for batch in batches {
             for key in batch.keys().iter() {
-                let [slot, owner] = &cells_of_slots[usize::from(key_slot(key))];
-                write_row(&mut table, [&escape(key), slot.as_bytes(), owner.as_bytes()])?;
+                let slot = key_slot(key);
+                let owner = without_formula(layout.owner(slot).map_or("", |master| &master.name));
+                write_row(
+                    &mut table,
+                    [&escape(key), digits.format(slot).as_bytes(), owner.as_bytes()],
+                )?;
             }
         }
         table.flush()

@@ -11,7 +11,9 @@ pub fn acts(c: char) -> bool {
 
 /// Escapes all characters that a terminal would interpret (see [`acts`]). Turns CRLF into LF.
 pub fn printable(text: &str) -> Cow<'_, str> {
-    if !text.contains(acts) {
+    // Without an early exit, this loop looks at many bytes at once.
+    let is_plain = text.bytes().fold(true, |all, byte| all & matches!(byte, b' '..=b'~' | b'\n'));
+    if is_plain || !text.contains(acts) {
         return Cow::Borrowed(text);
     }
     let mut out = String::with_capacity(text.len() + 8);

@@ -4,6 +4,7 @@
 //! per metric, sorted by name. Those of single clients follow, then those of the account of the
 //! service, and those of requests and replication come last.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
@@ -217,21 +218,23 @@ pub(super) fn write_csv_with(
     metrics.sort_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
     let mut table = csv::Writer::from_writer(out);
     let mut titles = Vec::from(["trial", "seed", "variant", "ok", "digest"].map(String::from));
-    titles.extend(metrics.iter().copied().chain(more_titles).map(|title| without_formula(title)));
+    titles.extend(
+        metrics.iter().copied().chain(more_titles).map(|title| without_formula(title).into_owned()),
+    );
     write_row(&mut table, titles)?;
     let metrics = Vec::from_iter(metrics.into_iter().map(|name| Metric::parse(name)));
     for trial in trials {
         let mut cells = vec![
             trial.trial.to_string(),
             trial.seed.to_string(),
-            without_formula(&trial.variant),
+            without_formula(&trial.variant).into_owned(),
             trial.ok.to_string(),
-            without_formula(&trial.digest),
+            without_formula(&trial.digest).into_owned(),
         ];
         for metric in &metrics {
             cells.push(metric.cell(&trial.metrics).map(|it| it.to_string()).unwrap_or_default());
         }
-        cells.extend(more_cells(trial).iter().map(|cell| without_formula(cell)));
+        cells.extend(more_cells(trial).iter().map(|cell| without_formula(cell).into_owned()));
         write_row(&mut table, cells)?;
     }
     table.flush()
@@ -262,8 +265,8 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
 }
 
 /// Puts an apostrophe before a text that a spreadsheet would evaluate as a formula.
-pub(crate) fn without_formula(text: &str) -> String {
-    if text.starts_with(['=', '+', '-', '@']) { format!("'{text}") } else { text.into() }
+pub(crate) fn without_formula(text: &str) -> Cow<'_, str> {
+    if text.starts_with(['=', '+', '-', '@']) { format!("'{text}").into() } else { text.into() }
 }
 
 #[cfg(test)]

@@ -5,12 +5,34 @@
 //! matches `valkey`, and case is ignored. Trailing text is ignored unless the pattern ends with
 //! `$`.
 
+use std::num::NonZeroU8;
+
 /// The number of hex digits in the id of a node or a sentinel.
 const ID_LEN: usize = 40;
 
 /// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
 const SYNONYMS: [(&[u8], &[u8]); 3] =
     [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
+
+/// Each letter in lower case. The initial of a synonym counts as that of its word.
+const INITIALS: [Option<NonZeroU8>; 256] = {
+    let mut all = [None; 256];
+    let mut letter = b'a';
+    while letter <= b'z' {
+        let mut initial = letter;
+        let mut i = 0;
+        while i < SYNONYMS.len() {
+            if SYNONYMS[i].1[0] == letter {
+                initial = SYNONYMS[i].0[0];
+            }
+            i += 1;
+        }
+        all[letter as usize] = NonZeroU8::new(initial);
+        all[letter.to_ascii_uppercase() as usize] = NonZeroU8::new(initial);
+        letter += 1;
+    }
+    all
+};
 
 fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
     loop {
@@ -38,13 +60,13 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
             }
             b'~' => return matches_after_any_text(rest, text, captured),
             _ => {
-                if let Some((word, synonym)) = synonym(phrase, text.as_bytes()) {
+                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
+                    let Some((word, synonym)) = synonym(phrase, text.as_bytes()) else {
+                        return false;
+                    };
                     phrase = &phrase[word.len()..];
                     text = &text[synonym.len()..];
                     continue;
-                }
-                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
-                    return false;
                 }
                 text = &text[1..];
             }
@@ -77,31 +99,29 @@ impl<'a> Captures<'a> {
 }
 
 /// Matches a text against a pattern.
-#[inline]
+#[inline(always)]
 pub fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
-    if !may_match(phrase.as_bytes(), text.as_bytes()) {
+    // The first letter rules out most patterns.
+    if let ([own, ..], [letter, ..]) = (phrase.as_bytes(), text.as_bytes())
+        && let Some(initial) = INITIALS[usize::from(*own)]
+        && Some(initial) != INITIALS[usize::from(*letter)]
+    {
         return None;
     }
+    all_captures(phrase, text)
+}
+
+fn all_captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
     let mut captured = Captures::default();
     matches_phrase(phrase.as_bytes(), text, &mut captured).then_some(captured)
 }
 
-/// Rules out most patterns by their first letter.
-#[inline]
-fn may_match(phrase: &[u8], text: &[u8]) -> bool {
-    let (Some(own), Some(letter)) = (phrase.first(), text.first()) else { return true };
-    own.eq_ignore_ascii_case(letter)
-        || !own.is_ascii_alphabetic()
-        || synonym(phrase, text).is_some()
-}
-
 /// Returns the word with which the pattern begins, and its synonym, if the text begins with that.
-#[inline]
 fn synonym(phrase: &[u8], text: &[u8]) -> Option<(&'static [u8], &'static [u8])> {
-    let letter = text.first()?.to_ascii_lowercase();
-    SYNONYMS.into_iter().find(|(word, synonym)| {
-        synonym[0] == letter && starts_with_word(phrase, word) && starts_with_word(text, synonym)
-    })
+    let is_used = |(word, synonym): &(&[u8], &[u8])| {
+        starts_with_word(phrase, word) && starts_with_word(text, synonym)
+    };
+    SYNONYMS.into_iter().find(is_used)
 }
 
 /// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.
