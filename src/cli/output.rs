@@ -193,8 +193,7 @@ impl EscapedStdout {
         }
         let rest = self.buffer.split_off(bytes);
         let lines = std::mem::replace(&mut self.buffer, rest);
-        let text = String::from_utf8(lines)
-            .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned());
+        let (text, _) = encoding_rs::UTF_8.decode_without_bom_handling(&lines);
         let escaped = (self.escape)(&text);
         let written = self.stdout.write_all(escaped.as_bytes()).and_then(|()| self.stdout.flush());
         if let Err(error) = written {

@@ -39,8 +39,8 @@ impl<'a> Budget<'a> {
         usize::try_from(self.left / (HEADROOM * events.max(1))).unwrap_or(usize::MAX)
     }
 
-    /// Like [`Budget::spend`], if only the `fewest_events` of a rerun are known. The items take their
-    /// turns, so that a small budget finishes the first ones instead of cutting off all.
+    /// Like [`Budget::spend`], if only the `fewest_events` of a rerun are known. The items take
+    /// their turns, so that a small budget finishes the first ones instead of cutting off all.
     pub(super) fn spend_in_turn<I: Sync, T: Send + Sync>(
         &mut self,
         items: &[I],

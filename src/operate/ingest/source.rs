@@ -285,9 +285,11 @@ fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), Error> {
             input.skip_until(b'\n').map_err(io_error)?;
             continue;
         }
-        let text = String::from_utf8_lossy(&line);
+        let (text, _) = encoding_rs::UTF_8.decode_without_bom_handling(&line);
         // A power cut leaves one run of NUL bytes in a log. UTF-16 has them between all letters.
-        if text.split('\0').filter(|part| !part.is_empty()).count() > 2 {
+        if memchr::memchr(0, &line).is_some()
+            && text.split('\0').filter(|part| !part.is_empty()).count() > 2
+        {
             return Err(nul_error());
         }
         // Lines may end with CR LF, or with CR alone.

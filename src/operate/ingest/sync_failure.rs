@@ -71,7 +71,7 @@ impl SyncCause {
     /// Returns why a master drops a replica, if its line says so.
     pub fn on_master(text: &str) -> Option<SyncCause> {
         let is = |phrase: &str| captures(phrase, text).is_some();
-        if text.contains("overcoming of output buffer limits") {
+        if is("Client ~overcoming of output buffer limits") {
             let flags = text.split(' ').find_map(|word| word.strip_prefix("flags="));
             flags.is_none_or(|flags| flags.contains('S')).then_some(SyncCause::BufferLimit)
         } else if is("Disconnecting timedout replica") {

@@ -101,14 +101,15 @@ impl<'a> Captures<'a> {
 /// Matches a text against a pattern.
 #[inline(always)]
 pub fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
-    // The first letter rules out most patterns.
-    if let ([own, ..], [letter, ..]) = (phrase.as_bytes(), text.as_bytes())
-        && let Some(initial) = INITIALS[usize::from(*own)]
-        && Some(initial) != INITIALS[usize::from(*letter)]
-    {
-        return None;
-    }
-    all_captures(phrase, text)
+    if may_match(phrase.as_bytes(), text.as_bytes()) { all_captures(phrase, text) } else { None }
+}
+
+/// Rules out most patterns by their first letter.
+#[inline(always)]
+fn may_match(phrase: &[u8], text: &[u8]) -> bool {
+    let ([own, ..], [letter, ..]) = (phrase, text) else { return true };
+    let initial = INITIALS[usize::from(*own)];
+    initial.is_none() || initial == INITIALS[usize::from(*letter)]
 }
 
 fn all_captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
@@ -127,7 +128,10 @@ fn synonym(phrase: &[u8], text: &[u8]) -> Option<(&'static [u8], &'static [u8])>
 /// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.
 fn matches_after_any_text<'a>(rest: &[u8], text: &'a str, captured: &mut Captures<'a>) -> bool {
     let before = captured.filled;
-    for end in text.char_indices().map(|(i, _)| i).chain([text.len()]) {
+    for end in 0..=text.len() {
+        if !may_match(rest, &text.as_bytes()[end..]) || !text.is_char_boundary(end) {
+            continue;
+        }
         captured.filled = Filled { words: before.words + 1, ..before };
         if matches_phrase(rest, &text[end..], captured) {
             if let Some(word) = captured.words.get_mut(before.words) {

@@ -204,6 +204,11 @@ impl Examiner {
             }
         }
         untried.retain(|kind, _| !self.drills.contains_key(kind));
+        if self.processes.len() > MAX_REBUILT {
+            // One drill of a zone would take millions of events. Bad settings show with one node.
+            let large = untried.extract_if(.., |_, lost| lost.len() > 2);
+            self.drills.extend(large.map(|(kind, _)| (kind, None)));
+        }
         let (kinds, losses): (Vec<_>, Vec<_>) = untried.into_iter().unzip();
         let results = readiness_without(world, &losses, &mut Budget::new(EVENTS, workers));
         self.drills.extend(kinds.into_iter().zip(results));

@@ -1,7 +1,7 @@
 //! Lua scripts: how EVAL runs them, and the libraries that they can use.
 //!
-//! The server keeps only the sources of its scripts, so a checkpoint of the world is plain data. The
-//! interpreter belongs to the thread. A script cannot change it, because all globals are read-only.
+//! The server keeps only the sources of its scripts, so a checkpoint of the world is plain data.
+//! The interpreter belongs to the thread. No script can change it, because globals are read-only.
 //!
 //! Start with [`run`], then [`environment`]. Each library that Redis adds to Lua has its own file.
 //!
