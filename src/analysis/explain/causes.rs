@@ -6,13 +6,16 @@
 use engine::world::journal::Miss;
 use std::collections::BTreeMap;
 
-use crate::analysis::story::operations::shorten_command;
 use crate::support::report::abbreviated_names;
 use engine::base::tr;
 use engine::rerun::HarmKind;
+use engine::trace::Names as _;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::plan::Action;
+
+/// Longer lines, such as commands with many arguments, are cut to this many characters.
+const MAX_LINE_CHARS: usize = 120;
 
 /// For each kind of harm, the entries of the journal that are to blame.
 #[derive(Clone, Debug, Default)]
@@ -107,6 +110,20 @@ fn command_name(w: &World, action: &Action) -> String {
         words.push(word.strip_prefix('{').and_then(|it| it.strip_suffix(".id}")).unwrap_or(word));
     }
     shorten_command(w, &words.join(" "))
+}
+
+/// Replaces node ids with names, and cuts a command that is too long.
+pub(crate) fn shorten_command(w: &World, command: &str) -> String {
+    // A weight is written as `id=2`.
+    let named = |word: &str| {
+        let (id, weight) = word.split_at(word.find('=').unwrap_or(word.len()));
+        w.names.called_by(id).map_or_else(|| word.into(), |name| name + weight)
+    };
+    let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
+    match command.char_indices().nth(MAX_LINE_CHARS) {
+        Some((end, _)) => format!("{}...", &command[..end]),
+        None => command,
+    }
 }
 
 /// Names the first step that hit nothing, and counts the others.

@@ -153,7 +153,7 @@ impl Experience {
         topics.into_iter().filter_map(|topic| self.sentence(w, topic)).collect()
     }
 
-    fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
+    pub fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
         match topic {
             Topic::Tool => self.tool_sentence(),
             Topic::StaleReads => self.stale_sentence(),

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::phases::{phase_spread_table, share_sentence};
 use crate::analysis::explain::episodes::since_formed;
-use crate::analysis::explain::experience::Experience;
+use crate::analysis::explain::experience::{Experience, Topic};
 use crate::analysis::explain::just_before;
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::{Restart, Summary};
@@ -83,10 +83,15 @@ fn history(w: &World, summary: &Summary) -> String {
 /// Adds what the run meant for the clients and their data.
 fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
     outages::add_clients(report, w, summary);
+    let experience = Experience::of(w);
     if let Some(headline) = summary.headline(w) {
-        for sentence in Experience::of(w).sentences_except(w, Some(headline.topic)) {
+        for sentence in experience.sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }
+    } else if experience.tool_failure.is_some()
+        && let Some(sentence) = experience.sentence(w, Topic::Tool)
+    {
+        report.text(sentence);
     }
     causes::add_losses(report, w, summary);
     add_outdated_successors(report, w, summary);

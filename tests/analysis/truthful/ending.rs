@@ -98,7 +98,10 @@ impl FinishedRun {
         }
         masters.retain(|&master| w.claimed(master).is_none_or(|slots| !slots.is_empty()));
         for &master in masters.iter().filter(|&&master| !has_replica_in_sync(w, master)) {
-            add(&[master], &format!("no replica in sync|are cut|outdated view|not monitor|{TWO_MASTERS}"));
+            add(
+                &[master],
+                &format!("no replica in sync|are cut|outdated view|not monitor|{TWO_MASTERS}"),
+            );
         }
         let first_masters =
             w.plan.nodes.iter().filter(|it| it.sentinel.is_none() && it.conf.replicaof.is_none());

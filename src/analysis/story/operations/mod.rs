@@ -7,10 +7,11 @@ use std::mem::discriminant;
 
 use super::Rank;
 use super::routines::origin;
+use crate::analysis::explain::causes::shorten_command;
 use crate::analysis::explain::recap::{KeyMoment, Recap};
 use engine::base::{Dur, Id as _, Lang, SimTime, tr};
 use engine::trace::text::{Topic, headline_in};
-use engine::trace::{Event, Fact, HostId, Names as _};
+use engine::trace::{Event, Fact, HostId};
 use engine::world::World;
 use engine::world::journal::FaultKind;
 use engine::world::plan::Action;
@@ -18,8 +19,6 @@ use engine::world::probe::stances::Role;
 use links::describe_links;
 use targets::target_names;
 
-/// Longer lines, such as commands with many arguments, are cut to this many characters.
-const MAX_LINE_CHARS: usize = 120;
 /// Longer replies are left to `-v`.
 const MAX_REPLY_BYTES: usize = 20;
 /// If a process needs longer to exit, the SIGTERM has its own line.
@@ -298,18 +297,4 @@ fn short_reply(reply: &str) -> Option<&str> {
     }
     let is_short = (1..=MAX_REPLY_BYTES).contains(&reply.len()) && !reply.contains('\n');
     (is_short && reply != "OK").then_some(reply)
-}
-
-/// Replaces node ids with names, and cuts a command that is too long.
-pub(crate) fn shorten_command(w: &World, command: &str) -> String {
-    // A weight is written as `id=2`.
-    let named = |word: &str| {
-        let (id, weight) = word.split_at(word.find('=').unwrap_or(word.len()));
-        w.names.called_by(id).map_or_else(|| word.into(), |name| name + weight)
-    };
-    let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
-    match command.char_indices().nth(MAX_LINE_CHARS) {
-        Some((end, _)) => format!("{}...", &command[..end]),
-        None => command,
-    }
 }
