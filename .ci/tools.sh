@@ -3,6 +3,7 @@
 
 MDBOOK=0.5.2 # used to build the book
 ACTIONLINT=1.7.12
+NODE=26
 REDIS=7.0.15 # the version that the simulator models
 # The other programs that run in virtual time.
 REDIS_8=8.8.0
@@ -10,7 +11,7 @@ VALKEY=9.1.0
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
-PATH=$tools/mdbook/bin:$tools/actionlint/bin:${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
+PATH=$tools/nodejs/bin:$tools/mdbook/bin:$tools/actionlint/bin:${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
 
 from_debian() { # from_debian PROGRAM PACKAGE...: installs the packages if the program is missing
     ! command -v "$1" >/dev/null || return 0
@@ -111,7 +112,13 @@ install_actionlint() {
 }
 
 install_node() {
-    from_debian npm nodejs npm
+    local version
+    version=$(node --print 'parseInt(process.versions.node)' 2>/dev/null || echo 0)
+    if [ "$version" -lt $NODE ] && ! from_conda_forge nodejs $NODE; then
+        echo "cannot install Node.js $NODE: install it, or micromamba" >&2
+        return 1
+    fi
+    hash -r
 }
 
 install_python() { # install_python PACKAGE...: installs them in $tools/python

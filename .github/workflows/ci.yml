@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       # Debian 12 has the version of Redis that the tests expect.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Without it, servers that have ended would stay in the list of processes.
       options: --init
     timeout-minutes: 60

@@ -18,7 +18,7 @@ jobs:
 
   site:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 90
     permissions:
       contents: read
@@ -29,6 +29,9 @@ jobs:
       - name: The tag has the version of Cargo.toml
         if: github.ref_type == 'tag'
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
       - run: .ci/site site
       - uses: actions/upload-pages-artifact@v4
         with:
@@ -47,7 +50,7 @@ jobs:
       matrix:
         include:
           # The container decides which glibc the packages need.
-          - { system: linux, runner: ubuntu-latest, container: "rust:1.95-bookworm", python: python3 }
+          - { system: linux, runner: ubuntu-latest, container: "rust:1.100-bookworm", python: python3 }
           - { system: macos, runner: macos-latest, container: "", python: python3 }
           - { system: windows, runner: windows-latest, container: "", python: python }
     runs-on: ${{ matrix.runner }}
@@ -68,7 +71,7 @@ jobs:
           git config --global --add safe.directory "$PWD"
           apt-get update -q && apt-get install -q -y python3-venv
       - if: matrix.container == ''
-        run: rustup default 1.95
+        run: rustup default 1.100
       - run: ${{ matrix.python }} .ci/release files
       - uses: actions/upload-artifact@v7
         with:
@@ -93,7 +96,10 @@ jobs:
       contents: read
     steps:
       - if: matrix.container != ''
-        run: apt-get update -q && apt-get install -q -y git npm python3-venv tmux
+        run: apt-get update -q && apt-get install -q -y git libatomic1 python3-venv tmux
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
