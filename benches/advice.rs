@@ -56,9 +56,9 @@ fn transcript(text: &str, nodes: usize) -> String {
     let scenario = scenario::parse("bench", text, Path::new("")).expect("a valid scenario");
     let mut world = scenario.run(scenario.seed, Level::Headline).world;
     let mut transcript = String::new();
-    for node in 0..nodes {
-        let host = world.host(&format!("n{}", node + 1)).expect("a node");
-        let address = scenario.plan.nodes[node].addr();
+    for node in &scenario.plan.nodes[..nodes] {
+        let host = world.host(&node.name).expect("a node");
+        let address = node.addr();
         for question in [&["cluster", "nodes"][..], &["info"]] {
             transcript += &format!("{address}> {}\n", question.join(" "));
             let Some(reply) = world.ask(host, question) else {

@@ -55,7 +55,7 @@ pub(super) fn run(
 
     let stop = stop_on_ctrl_c();
     if let Some(model) = search.outdated_model {
-        conclude(args, &base, &search, &stop)?;
+        let _ = conclude(args, &base, &search, &stop)?;
         return Err(outdated_error(model));
     }
     // If the simulator panics, the search continues without that seed.

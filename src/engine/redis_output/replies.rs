@@ -38,10 +38,10 @@ pub fn parse_shards(reply: &Value) -> Option<Vec<ServedRange>> {
         let nodes = shard.field("nodes")?.as_array()?;
         let masters = nodes.iter().filter(|node| has(node, "role", "master"));
         let node = masters.min_by_key(|node| has(node, "health", "fail"))?;
-        for bounds in shard.field("slots")?.as_array()?.chunks_exact(2) {
+        for [first, last] in shard.field("slots")?.as_array()?.as_chunks().0 {
             ranges.push(ServedRange {
-                first: slot(&bounds[0])?,
-                last: slot(&bounds[1])?,
+                first: slot(first)?,
+                last: slot(last)?,
                 master: address(node.field("ip")?, node.field("port")?)?,
                 has_failed: has(node, "health", "fail"),
             });

@@ -123,7 +123,7 @@ impl Value {
         match self {
             Value::Map(pairs) => Some(pairs.iter().map(|(key, value)| (key, value)).collect()),
             Value::Array(items) if items.len().is_multiple_of(2) => {
-                Some(items.chunks_exact(2).map(|pair| (&pair[0], &pair[1])).collect())
+                Some(items.as_chunks().0.iter().map(|[key, value]| (key, value)).collect())
             }
             _ => None,
         }

@@ -97,7 +97,7 @@ struct Exposure {
     shards: Shards,
     /// For each node, the units that contain it: the node itself, and its host, rack and zone. If
     /// its host is unknown, all possible hosts are included.
-    units_of_node: Vec<SmallVec<[usize; 4]>>,
+    units_of_node: Vec<SmallVec<usize, 4>>,
     /// Nodes that are down and cannot execute commands.
     down: Vec<bool>,
     units: Vec<UnitCounts>,
@@ -224,7 +224,7 @@ impl Exposure {
     /// Returns the cost that the deployment would have after these moves. Undoes them before
     /// returning.
     fn cost_after(&mut self, moves: &[Move]) -> SearchCost {
-        let undo: SmallVec<[Option<UndoMove>; 2]> =
+        let undo: SmallVec<Option<UndoMove>, 2> =
             moves.iter().map(|change| self.apply_undoably(change)).collect();
         let cost = self.cost();
         for undo in undo.into_iter().rev().flatten() {

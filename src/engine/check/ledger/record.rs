@@ -71,11 +71,11 @@ pub(super) struct WriteRecord {
     pub losses: BTreeMap<Loss, u64>,
     pub unserved: u64,
     /// [`History::changes`] by key. Copies of the record share them.
-    changes: Arc<SparseVec<SmallVec<[Acknowledger; 1]>>>,
+    changes: Arc<SparseVec<SmallVec<Acknowledger, 1>>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
     /// The first `keys_read` of [`History::written_keys`], by their slot.
-    keys_by_slot: Arc<SparseVec<SmallVec<[u32; 4]>>>,
+    keys_by_slot: Arc<SparseVec<SmallVec<u32, 4>>>,
     keys_read: usize,
     /// When each node last acknowledged a write.
     pub last_acks: BTreeMap<HostId, SimTime>,
@@ -117,7 +117,7 @@ impl WriteRecord {
     }
 
     /// Splits a range of writes by the node that acknowledged them.
-    pub fn writes_by_node(&self, key: u32, range: WriteRange) -> SmallVec<[AckedWrites; 1]> {
+    pub fn writes_by_node(&self, key: u32, range: WriteRange) -> SmallVec<AckedWrites, 1> {
         let all = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
         let begun = &all[..all.partition_point(|it| it.first <= range.last)];
         let start = begun.partition_point(|it| it.first <= range.after).saturating_sub(1);

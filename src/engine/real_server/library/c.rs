@@ -79,7 +79,9 @@ pub struct rusage {
 // ---- files and polling --------------------------------------------------------------------------
 
 pub const O_WRONLY: c_int = 1;
+pub const O_CREAT: c_int = 0o100;
 pub const O_NONBLOCK: c_int = 0o4000;
+pub const O_TMPFILE: c_int = 0o20200000;
 pub const F_GETFL: c_int = 3;
 /// A pipe that is writable has room for this many bytes.
 pub const PIPE_BUF: usize = 4096;

@@ -42,7 +42,8 @@ fn use_pipe(fd: Fd, wanted: u32, call: impl FnOnce() -> c_long) -> isize {
 /// # Safety
 /// `buffer` has room for `length` bytes.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn read(fd: Fd, buffer: *mut MaybeUninit<u8>, length: usize) -> isize {
+pub unsafe extern "C" fn read(fd: Fd, buffer: *mut c_void, length: usize) -> isize {
+    let buffer = buffer.cast::<MaybeUninit<u8>>();
     if is_socket(fd) {
         // SAFETY: the caller lends `length` bytes for this call. They need not be initialised.
         return sockets::receive(fd, unsafe { sys::array_mut(buffer, length) });
@@ -64,7 +65,8 @@ pub unsafe extern "C" fn read(fd: Fd, buffer: *mut MaybeUninit<u8>, length: usiz
 /// # Safety
 /// `bytes` points to `length` readable bytes.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn write(fd: Fd, bytes: *const u8, length: usize) -> isize {
+pub unsafe extern "C" fn write(fd: Fd, bytes: *const c_void, length: usize) -> isize {
+    let bytes = bytes.cast::<u8>();
     if is_socket(fd) {
         // SAFETY: the caller lends `length` readable bytes for this call.
         let bytes = unsafe { sys::array(bytes, length) };
@@ -94,13 +96,13 @@ pub unsafe extern "C" fn writev(fd: Fd, parts: *const c::iovec, count: c_int) ->
     let Ok(count) = usize::try_from(count) else { return fail(c::EINVAL) };
     // SAFETY: the caller lends `count` entries for this call.
     let parts = unsafe { sys::array(parts, count) };
-    let mut bytes = Vec::new();
+    let mut bytes: Vec<u8> = Vec::new();
     for part in parts {
         // SAFETY: the caller lends `iov_len` readable bytes at `iov_base`.
         bytes.extend(unsafe { sys::array(part.iov_base, part.iov_len) });
     }
     // SAFETY: the pointer and the length are those of one vector.
-    unsafe { write(fd, bytes.as_ptr(), bytes.len()) }
+    unsafe { write(fd, bytes.as_ptr().cast(), bytes.len()) }
 }
 
 /// # Safety
@@ -124,8 +126,10 @@ pub unsafe extern "C" fn pipe(ends: *mut [Fd; 2]) -> c_int {
     unsafe { pipe2(ends, 0) }
 }
 
+/// # Safety
+/// Nothing else owns `fd`.
 #[unsafe(no_mangle)]
-pub extern "C" fn close(fd: Fd) -> c_int {
+pub unsafe extern "C" fn close(fd: Fd) -> c_int {
     if fd > STANDARD_ERROR {
         let process = &mut *lock();
         process.outbox.extend(process.sockets.close(fd));
@@ -387,9 +391,12 @@ pub unsafe extern "C" fn open64(path: *const c_char, flags: c_int, mode: u32) ->
 }
 
 /// # Safety
-/// `path` is a string that ends with NUL.
+/// `path` is a string that ends with NUL. If the call may create a file, a mode follows.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn open(path: *const c_char, flags: c_int, mode: u32) -> Fd {
+pub unsafe extern "C" fn open(path: *const c_char, flags: c_int, mut rest: ...) -> Fd {
+    let may_create = flags & c::O_CREAT != 0 || flags & c::O_TMPFILE == c::O_TMPFILE;
+    // SAFETY: the caller has passed a mode in this case.
+    let mode = if may_create { unsafe { rest.next_arg::<u32>() } } else { 0 };
     // SAFETY: `open64` asks the same of `path` as this function.
     unsafe { open64(path, flags, mode) }
 }

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 use crate::redis::request::Command;
 
 /// A run of commands from the replication stream, each paired with its end offset.
-pub type StreamChunk = SmallVec<[(i64, Command); 1]>;
+pub type StreamChunk = SmallVec<(i64, Command), 1>;
 
 /// redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
 const BLOCK: u64 = 16 << 10;

@@ -316,7 +316,7 @@ mod tests {
         #[test]
         fn what_is_written_in_quotes_is_read_back(cells in prop::collection::vec("x[a\";,\n\r\t]{0,5}", 1..5)) {
             let quoted: Vec<String> = cells.iter().map(|c| format!("\"{}\"", c.replace('"', "\"\""))).collect();
-            for separator in [b',', b';', b'\t'] {
+            for separator in *b",;\t" {
                 let text = quoted.join(&char::from(separator).to_string());
                 let mut rows = Shape::new(b"", separator).rows(text.as_bytes());
                 let row = rows.next().unwrap().unwrap();

@@ -12,7 +12,7 @@ use crate::support::files::{lookalike, read::guess_encoding};
 
 /// Number of rows to search for the header, since an export may have titles and notes above it.
 const MAX_HEADER_ROW: usize = 10;
-const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
+const SEPARATORS: [u8; 3] = *b",;\t";
 
 /// The layout of a table, detected from its first rows.
 #[derive(Clone, Debug, PartialEq, Eq)]

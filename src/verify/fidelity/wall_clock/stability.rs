@@ -119,7 +119,7 @@ fn table(servers: &mut Servers, node: usize, words: &[&str]) -> Option<Vec<Recor
     };
     let row = |v: Value| {
         let Value::Array(words) = v else { return None };
-        words.chunks_exact(2).map(|pair| Some((text(&pair[0])?, text(&pair[1])?))).collect()
+        words.as_chunks().0.iter().map(|[key, value]| Some((text(key)?, text(value)?))).collect()
     };
     rows.into_iter().map(row).collect()
 }

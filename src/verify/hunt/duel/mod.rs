@@ -447,7 +447,7 @@ mod tests {
 
     impl Referee for Impatient {
         fn is_over(&self) -> bool {
-            let has_time = self.runs_left.fetch_update(Relaxed, Relaxed, |n| n.checked_sub(1));
+            let has_time = self.runs_left.try_update(Relaxed, Relaxed, |n| n.checked_sub(1));
             has_time.is_err() || self.has_confirmed.load(Relaxed)
         }
 

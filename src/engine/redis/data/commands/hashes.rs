@@ -29,8 +29,8 @@ pub fn hset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     let created = modify_or_create(server, cx, caller, &args[1], HASH, |hash| {
         hash.convert_if_too_long(pairs.iter().map(|w| &w[..]));
         let mut created = 0;
-        for pair in pairs.chunks_exact(2) {
-            if hash.set(Bytes::from(&pair[0][..]), Bytes::from(&pair[1][..])) {
+        for [field, value] in pairs.as_chunks().0 {
+            if hash.set(Bytes::from(&field[..]), Bytes::from(&value[..])) {
                 created += 1;
             }
         }

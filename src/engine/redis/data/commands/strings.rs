@@ -271,9 +271,9 @@ fn mset_generic(
     if nx && args[1..].iter().step_by(2).any(|key| server.lookup_write(cx, caller, key).is_some()) {
         return Ok(Value::Int(0));
     }
-    for pair in args[1..].chunks_exact(2) {
-        server.lookup_write(cx, caller, &pair[0]);
-        set_key(server, &pair[0], pair[1].clone(), false);
+    for [key, value] in args[1..].as_chunks().0 {
+        server.lookup_write(cx, caller, key);
+        set_key(server, key, value.clone(), false);
     }
     server.dirty += (args.len() / 2) as u64;
     Ok(if nx { Value::Int(1) } else { Value::ok() })

@@ -98,9 +98,9 @@ fn kill(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -
         wanted.push(("addr".to_string(), text(addr)));
         skip_me = false;
     }
-    for pair in words[2..].chunks_exact(2) {
-        let what = text(&pair[0]).to_ascii_lowercase();
-        let value = text(&pair[1]);
+    for [what, value] in words[2..].as_chunks().0 {
+        let what = text(what).to_ascii_lowercase();
+        let value = text(value);
         match what.as_str() {
             "skipme" => skip_me = !value.eq_ignore_ascii_case("no"),
             "user"

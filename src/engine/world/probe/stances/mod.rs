@@ -70,7 +70,7 @@ pub enum Role {
     },
     /// `masters` are those that it sends clients to.
     Sentinel {
-        masters: SmallVec<[HostId; 2]>,
+        masters: SmallVec<HostId, 2>,
     },
 }
 

@@ -63,8 +63,8 @@ pub fn assign_slot_ranges(
     }
     on_bus(server, cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
-        for pair in args[2..].chunks_exact(2) {
-            let (Some(first), Some(last)) = (parse_slot(&pair[0]), parse_slot(&pair[1])) else {
+        for [first, last] in args[2..].as_chunks().0 {
+            let (Some(first), Some(last)) = (parse_slot(first), parse_slot(last)) else {
                 return refuse(BAD_SLOT);
             };
             if first > last {

@@ -19,8 +19,8 @@ use crate::slot::SlotSet;
 /// redis: parseSlotRangesOrReply, validateSlotRanges @8.4
 fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     let mut list = Vec::new();
-    for pair in words.chunks_exact(2) {
-        let (Some(first), Some(last)) = (parse_slot(&pair[0]), parse_slot(&pair[1])) else {
+    for [first, last] in words.as_chunks().0 {
+        let (Some(first), Some(last)) = (parse_slot(first), parse_slot(last)) else {
             return Err(error(BAD_SLOT));
         };
         list.push((first, last));

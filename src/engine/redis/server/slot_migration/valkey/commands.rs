@@ -253,10 +253,8 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
 /// valkey: clusterCommandSyncSlotsFinish @9.1
 fn finish(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let after = |word: &[u8]| {
-        args[3..]
-            .chunks_exact(2)
-            .find(|pair| pair[0].eq_ignore_ascii_case(word))
-            .map(|pair| pair[1].clone())
+        let mut pairs = args[3..].as_chunks().0.iter();
+        pairs.find(|[name, _]| name.eq_ignore_ascii_case(word)).map(|[_, value]| value.clone())
     };
     let (Some(state), Some(name)) = (after(b"state"), after(b"name")) else {
         return refuse(SYNTAX);
