@@ -184,7 +184,8 @@ fn overlapping(spells: Vec<Spell>, sources: PeriodSources<'_>) -> Vec<Vec<Spell>
     for spell in spells {
         let is_near = |other: &Spell| elapsed(other.to, spell.from) <= NEWS_TIME;
         done.extend(open.extract_if(.., |group| !group.iter().any(is_near)));
-        let goes_on = |other: &Spell| spell.continues(other, sources.node_timeout);
+        let goes_on =
+            |other: &Spell| spell.continues(other, sources.node_timeout, is_in_cluster(&spell));
         let is_related = |other: &Spell| {
             is_in_cluster(other) && is_in_cluster(&spell) || other.may_share_master(&spell)
         };

@@ -65,9 +65,12 @@ impl Spell {
     }
 
     /// Returns whether the master cannot have served between an `earlier` spell and this one.
-    pub fn continues(&self, earlier: &Spell, node_timeout: Dur) -> bool {
+    pub fn continues(&self, earlier: &Spell, node_timeout: Dur, is_in_cluster: bool) -> bool {
+        let was_back = earlier.lapse == Lapse::Stopped && earlier.end == SpellEnd::Return;
         let gap = match self.lapse {
             _ if self.sign == Sign::Fault => MIN_SERVICE,
+            // After its next ping, a sentinel knows that the master is back.
+            Lapse::Silent if was_back && !is_in_cluster => PING_PERIOD,
             // Others notice a failure only after a timeout.
             Lapse::Silent | Lapse::ClusterDown => node_timeout.min(NEWS_TIME),
             // This is the start that ended the silence, which is counted only up to the last ping.
