@@ -115,9 +115,7 @@ impl Advice {
         })
     }
 
-    /// Adds the plans and the warnings.
-    pub fn add_to(&self, report: &mut Report, directory: &Directory) {
-        self.add_plans(report, directory);
+    pub fn add_warnings(&self, report: &mut Report, directory: &Directory) {
         for warning in &self.warnings {
             if let Some(text) = warning.text(directory) {
                 report.warning(text);

@@ -115,10 +115,25 @@ fn time_of_loss(w: &World, loss: Loss) -> Option<SimTime> {
             let own = w.trace.events.iter().filter(|it| it.host == master && it.at <= loss.at);
             own.filter(|it| matches!(it.fact, Fact::Started { .. })).map(|it| it.at).next_back()
         }
+        (LossCourse::Stray { owner: Some(owner), .. }, _) if was_never_promoted(w, owner) => None,
         (LossCourse::Stray { was_replaced: false, .. }, _)
         | (LossCourse::Other, Cause::Overtaken | Cause::Unexplained) => None,
         _ => Some(loss.at),
     }
+}
+
+/// Returns whether a master was told to follow another at this time, without a promotion.
+fn has_stepped_down(w: &World, master: HostId, at: SimTime) -> bool {
+    let events = &w.trace.events[w.trace.events.partition_point(|event| event.at < at)..];
+    let mut then = events.iter().take_while(|event| event.at == at);
+    then.clone().any(|it| it.host == master && matches!(it.fact, Fact::ReplicaofEnabled { .. }))
+        && !then.any(|it| matches!(it.fact, Fact::MasterModeEnabled { .. }))
+}
+
+/// Returns whether a cluster node has its slots without a failover, such as from another cluster.
+fn was_never_promoted(w: &World, node: HostId) -> bool {
+    let mut own = w.trace.events.iter().filter(|event| event.host == node);
+    w.is_cluster() && !own.any(|event| matches!(event.fact, Fact::Promoted { .. }))
 }
 
 fn describe_loss(w: &World, loss: Loss) -> String {
@@ -127,8 +142,17 @@ fn describe_loss(w: &World, loss: Loss) -> String {
         LossCourse::Unreplicated { successor, .. } if loss.cause == Cause::PromotedWithoutData => {
             tr!("{} took over before it had synced", "{} 还没同步就接替了", name(successor))
         }
+        LossCourse::Unreplicated { master, successor } if has_stepped_down(w, master, loss.at) => {
+            let (old, new) = (name(master), name(successor));
+            tr!("{old} became a replica of {new}", "{old} 成为 {new} 的从节点")
+        }
         LossCourse::Unreplicated { successor, .. } => {
             tr!("{} took over without them", "{} 没有这些写入就接替了", name(successor))
+        }
+        LossCourse::Stray { owner: Some(owner), was_replaced: true, .. }
+            if was_never_promoted(w, owner) =>
+        {
+            tr!("{} had a newer claim to the slot", "{} 对该槽的声明更新", name(owner))
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
             tr!("{} had already replaced {}", "{} 已经接替了 {}", name(owner), name(master))

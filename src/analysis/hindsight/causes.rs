@@ -48,11 +48,13 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
     let mut causes = Causes::default();
     for kind in harm.kinds().filter(|&kind| kind <= HarmKind::OutOfSync) {
         let suspects = suspects(w, kind);
-        let is_down = |harm: &Harm| harm.amount(HarmKind::Downtime).is_open;
         let amount = |costs: &Costs| {
             // Without a repair, the servers stay down. That frees no client.
-            let is_hidden =
-                kind == HarmKind::StuckClient && is_down(&costs.harm) && !is_down(&harm);
+            let downtime = costs.harm.amount(HarmKind::Downtime);
+            let is_hidden = kind == HarmKind::StuckClient
+                && downtime.is_open
+                && downtime.value * 2 >= harm.amount(kind).value
+                && !harm.amount(HarmKind::Downtime).is_open;
             if is_hidden { harm.amount(kind) } else { costs.harm.amount(kind) }
         };
         let mut steps = search.needed_alone(&suspects, &amount)?;

@@ -189,12 +189,13 @@ impl ChangeSearch {
             };
             // A client that cannot write during an outage is no longer stuck, but no better off.
             let gap = |run: &Rerun| Amount::plain(run.longest_gap.unwrap_or_default().0);
-            let has_shorter_gap = is_reduced(gap(&self.found.original), gap(&run));
-            let has_more_downtime =
-                is_reduced(run.harm.amount(HarmKind::Downtime), before.amount(HarmKind::Downtime));
+            let own_gap = gap(&self.found.original);
+            let stuck = Amount::plain(before.amount(HarmKind::StuckClient).value);
+            let is_longest_gap = own_gap.value > 0 && !is_reduced(own_gap, stuck);
+            let keeps_gap = is_longest_gap && !is_reduced(own_gap, gap(&run));
             let is_smaller = |&kind: &_| {
                 is_reduced(before.amount(kind), run.harm.amount(kind))
-                    && (kind != HarmKind::StuckClient || has_shorter_gap || !has_more_downtime)
+                    && !(kind == HarmKind::StuckClient && keeps_gap)
             };
             let reduced = Vec::from_iter(before.kinds().filter(is_smaller));
             let rises = self.with_own_seed(&run, None).rises_in_first_pair();

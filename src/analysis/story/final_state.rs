@@ -93,10 +93,16 @@ fn network_facts(w: &World) -> Vec<String> {
 
 fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
     let out_of_sync = diagnosis.nodes(ProblemKind::OutOfSync);
+    let copies_in_vain = |node, master| {
+        w.server(node).is_some_and(|server| server.repl.is_connected())
+            && !w.is_cut_between(node, master)
+            && !diagnosis.service.writers.contains(&master)
+    };
     let mut orphans = Vec::new();
     let mut absent_masters = BTreeSet::new();
     let mut syncing = Vec::new();
     let mut detached = Vec::new();
+    let mut misled = Vec::new();
     for &node in diagnosis.members.iter().filter(|&&node| w.hosts[node].is_active()) {
         match w.followed_by(node) {
             Some(master) if !w.hosts[master].is_active() => {
@@ -104,6 +110,9 @@ fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
                 absent_masters.insert(master);
             }
             _ if is_syncing(w, node) => syncing.push(node),
+            Some(master) if out_of_sync.contains(&node) && copies_in_vain(node, master) => {
+                misled.push(node);
+            }
             _ if out_of_sync.contains(&node) => detached.push(node),
             _ => {}
         }
@@ -120,6 +129,14 @@ fn replica_facts(w: &World, diagnosis: &Diagnosis) -> Vec<String> {
         let are = if syncing.len() == 1 { "is" } else { "are" };
         let syncing = names(w, &syncing);
         facts.push(tr!("{syncing} {are} still syncing", "{syncing} 还在同步"));
+    }
+    if !misled.is_empty() {
+        let copy = if misled.len() == 1 { "copies" } else { "copy" };
+        let misled = names(w, &misled);
+        facts.push(tr!(
+            "{misled} {copy} a node that accepts no writes",
+            "{misled} 复制的节点不接受写入"
+        ));
     }
     if !detached.is_empty() {
         let are = if detached.len() == 1 { "is" } else { "are" };

@@ -28,9 +28,11 @@ const MOMENTS_BESIDE_PLAN: usize = 4;
 const MAX_REMARKS: usize = 2;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum PhaseTable {
-    Shown,
-    Omitted,
+pub(super) enum StorySize {
+    Full,
+    WithoutPhases,
+    /// Without the table of outages and the remarks, too.
+    Minimal,
 }
 
 /// Adds what happened, and why.
@@ -39,17 +41,17 @@ pub(super) fn add(
     w: &World,
     summary: &Summary,
     ending: &Ending<'_>,
-    phases: PhaseTable,
+    size: StorySize,
 ) {
     report.answer(ending.tone(Tone::Strong), ending.append_verdict(history(w, summary)));
     report.caveat(unsimulated::caveat([&*w.plan]));
     notes::add_misses(report, w);
     report.blank();
     let shows_splits = report.is_verbose() && summary.account.splits().count() > 0;
-    if needs_table_of_outages(summary) || shows_splits {
+    if (needs_table_of_outages(summary) && size != StorySize::Minimal) || shows_splits {
         outages::add_table(report, w, summary);
     }
-    let has_room = report.is_verbose() || (phases == PhaseTable::Shown && !ending.is_alarming());
+    let has_room = report.is_verbose() || (size == StorySize::Full && !ending.is_alarming());
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
@@ -57,13 +59,19 @@ pub(super) fn add(
             add_obstacles(report, w, slowest);
         }
         Some(slowest) if !ending.is_alarming() => {
-            add_causes(report, summary, slowest);
+            if size != StorySize::Minimal {
+                add_causes(report, summary, slowest);
+            }
             add_obstacles(report, w, slowest);
         }
         None if report.is_verbose() => add_moments(report, w, summary, usize::MAX),
         None if summary.lost.len() <= 1 => {
             let most = if ending.is_alarming() { MOMENTS_BESIDE_PLAN } else { MAX_MOMENTS };
             add_moments(report, w, summary, most);
+            // The obstacles explain the masters that are still lost.
+            if summary.lost.is_empty() && size != StorySize::Minimal {
+                add_failed_attempts(report, summary);
+            }
         }
         _ => {}
     }
@@ -89,6 +97,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
             report.text(sentence);
         }
     } else if experience.tool_failure.is_some()
+        && !summary.failovers.is_empty()
         && let Some(sentence) = experience.sentence(w, Topic::Tool)
     {
         report.text(sentence);
@@ -216,13 +225,13 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary, most: usize) {
     if let Some(restart) = summary.restarts.iter().find(|it| summary.was_found_down(it)) {
         add_obstacles_at(report, w, &restart.master, just_before(restart.to));
     }
-    // The obstacles explain the masters that are still lost, and the details have all remarks.
-    if summary.lost.is_empty() && !report.is_verbose() {
-        report.blank();
-        let remarks = summary.attempts.iter().flat_map(|attempt| &attempt.remarks);
-        for remark in remarks.take(MAX_REMARKS) {
-            report.text(remark);
-        }
+}
+
+fn add_failed_attempts(report: &mut Report, summary: &Summary) {
+    report.blank();
+    let remarks = summary.attempts.iter().flat_map(|attempt| &attempt.remarks);
+    for remark in remarks.take(MAX_REMARKS) {
+        report.text(remark);
     }
 }
 

@@ -37,18 +37,18 @@ impl Rehearsed {
         if let Some(forecast) = self.advice.bare_forecast() {
             report.text(forecast);
         }
+        let directory = &ending.directory;
         if size == PlanSize::Sentence
             && let Some(plan) = self.advice.plans().first()
         {
-            let directory = &ending.directory;
             let (headline, effect) = (plan.headline(directory), plan.effect(directory));
-            return report.text(tr!("{headline} {effect}", "{headline}{effect}"));
+            report.text(tr!("{headline} {effect}", "{headline}{effect}"));
+        } else {
+            self.advice.add_plans(report, directory);
         }
         // While clients can write, nobody is tempted to do what the warnings are about.
         if ending.is_alarming() || report.is_verbose() {
-            self.advice.add_to(report, &ending.directory);
-        } else {
-            self.advice.add_plans(report, &ending.directory);
+            self.advice.add_warnings(report, directory);
         }
     }
 

@@ -1,6 +1,6 @@
 //! The layout of the report, whose two parts are shortened to fit on one screen together.
 
-use super::answer::{self, PhaseTable};
+use super::answer::{self, StorySize};
 use super::investigation::Investigation;
 use super::plan::PlanSize;
 use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
@@ -15,21 +15,26 @@ use engine::world::World;
 
 /// The lines that the story should leave for a table with two changes, and for the last line.
 const ROOM_FOR_RERUNS: usize = 13;
+/// The lines that the findings need without a table.
+const LEAST_ROOM: usize = 8;
 
 /// Returns the part that needs no further runs.
 pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
-    let full = lay_out_story(run, summary, PhaseTable::Shown);
-    // The phases explain only the outage, so they give way to a worse harm.
-    if full.is_verbose()
-        || summary.lost_writes() == 0
-        || full.height() + ROOM_FOR_RERUNS <= MAX_LINES
-    {
-        return full;
+    let mut story = lay_out_story(run, summary, StorySize::Full);
+    if story.is_verbose() {
+        return story;
     }
-    lay_out_story(run, summary, PhaseTable::Omitted)
+    // The phases explain only the outage, so they give way to a worse harm.
+    if summary.lost_writes() > 0 && story.height() + ROOM_FOR_RERUNS > MAX_LINES {
+        story = lay_out_story(run, summary, StorySize::WithoutPhases);
+    }
+    if story.height() + LEAST_ROOM > MAX_LINES {
+        story = lay_out_story(run, summary, StorySize::Minimal);
+    }
+    story
 }
 
-fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, phases: PhaseTable) -> Report {
+fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> Report {
     let w = run.world;
     let mut report = output::report();
     if let Some((_, violation)) = first_rejection(w) {
@@ -38,7 +43,7 @@ fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, phases: PhaseTable) 
         report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
         add_mishaps(&mut report, w);
     }
-    answer::add(&mut report, w, summary, &run.ending, phases);
+    answer::add(&mut report, w, summary, &run.ending, size);
     report.blank();
     run.ending.add_state(&mut report, &summary.lost);
     add_details(&mut report, w, summary);

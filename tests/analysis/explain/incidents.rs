@@ -153,7 +153,7 @@ const INCIDENTS: &[Incident] = &[
     },
     Incident {
         name: "sentinel/no-channels",
-        wanted: &[OUTAGE, "no replica was suitable", "__sentinel__:hello", "acl setuser"],
+        wanted: &[OUTAGE, "__sentinel__:hello", "do not reply properly", "acl setuser"],
         unwanted: &[],
     },
     Incident {
@@ -171,10 +171,18 @@ fn optimised_every_incident_gets_the_right_answer() {
 }
 
 fn flaw(&Incident { name, wanted, unwanted }: &Incident) -> Option<String> {
-    let mut command = Command::new(optimised());
-    command.args(["explain", &format!("{name}.toml"), "--lang", "en"]);
-    let report = output(command.current_dir(FOLDER).env("COLUMNS", "1000")).text();
-    let mut rest = report.as_str();
+    let explain = |options: &[&str]| {
+        let mut command = Command::new(optimised());
+        command.args(["explain", &format!("{name}.toml"), "--lang", "en"]).args(options);
+        output(command.current_dir(FOLDER).env("COLUMNS", "1000")).text()
+    };
+    let report = explain(&[]);
+    if wanted.iter().any(|text| text.starts_with("Do not") && !report.contains(text)) {
+        return Some(format!("{name}: the warning is missing:\n{report}"));
+    }
+    // A plan that does not fit the screen is one sentence, and `-v` has its commands.
+    let whole = if report.contains("\nPlan: ") { explain(&["-v"]) } else { report.clone() };
+    let mut rest = whole.as_str();
     for text in wanted {
         let Some((_, after)) = rest.split_once(text) else {
             return Some(format!("{name}: {text:?} is missing or too early:\n{report}"));
