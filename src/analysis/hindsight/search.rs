@@ -191,11 +191,17 @@ impl ChangeSearch {
             let gap = |run: &Rerun| Amount::plain(run.longest_gap.unwrap_or_default().0);
             let own_gap = gap(&self.found.original);
             let stuck = Amount::plain(before.amount(HarmKind::StuckClient).value);
-            let is_longest_gap = own_gap.value > 0 && !is_reduced(own_gap, stuck);
-            let keeps_gap = is_longest_gap && !is_reduced(own_gap, gap(&run));
+            let is_longest_gap = !is_reduced(own_gap, stuck);
+            let has_grown = is_reduced(gap(&run), own_gap);
+            let keeps_gap = own_gap.value > 0
+                && (has_grown || is_longest_gap && !is_reduced(own_gap, gap(&run)));
+            // More outages of a few slots lower the mean number of slots, too.
+            let adds_downtime =
+                is_reduced(run.harm.amount(HarmKind::Downtime), before.amount(HarmKind::Downtime));
             let is_smaller = |&kind: &_| {
                 is_reduced(before.amount(kind), run.harm.amount(kind))
                     && !(kind == HarmKind::StuckClient && keeps_gap)
+                    && !(kind == HarmKind::Slots && adds_downtime)
             };
             let reduced = Vec::from_iter(before.kinds().filter(is_smaller));
             let rises = self.with_own_seed(&run, None).rises_in_first_pair();

@@ -128,7 +128,13 @@ impl Claim {
         let mut case = case.clone();
         case.steps.retain(|it| !undone.contains(&it.at_ms));
         let end = [format!("end={}ms", self.end_ms)];
-        let sum: f64 = seeds.clone().map(|it| amount(&run(&case, it, &end), self.harm)).sum();
+        let mut sum = 0.0;
+        for seed in seeds.clone() {
+            let report = run(&case, seed, &end);
+            // A client is no better off if the servers never come back.
+            let is_hidden = self.harm == "stuck_client_ms" && harm(&report, "no_recovery") > 0.0;
+            sum += if is_hidden { harm(&report, self.harm) } else { amount(&report, self.harm) };
+        }
         sum / seeds.count() as f64
     }
 
