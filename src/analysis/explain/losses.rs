@@ -143,7 +143,8 @@ fn describe_loss(w: &World, loss: Loss) -> String {
             tr!("{} took over before it had synced", "{} 还没同步就接替了", name(successor))
         }
         LossCourse::Unreplicated { master, successor } if has_stepped_down(w, master, loss.at) => {
-            let (old, new) = (name(master), name(successor));
+            let old = name(master);
+            let new = name(successor);
             tr!("{old} became a replica of {new}", "{old} 成为 {new} 的从节点")
         }
         LossCourse::Unreplicated { successor, .. } => {

@@ -187,22 +187,7 @@ impl ChangeSearch {
                 self.found.untried.push(change);
                 continue;
             };
-            // A client that cannot write during an outage is no longer stuck, but no better off.
-            let gap = |run: &Rerun| Amount::plain(run.longest_gap.unwrap_or_default().0);
-            let own_gap = gap(&self.found.original);
-            let stuck = Amount::plain(before.amount(HarmKind::StuckClient).value);
-            let is_longest_gap = !is_reduced(own_gap, stuck);
-            let has_grown = is_reduced(gap(&run), own_gap);
-            let keeps_gap = own_gap.value > 0
-                && (has_grown || is_longest_gap && !is_reduced(own_gap, gap(&run)));
-            // More outages of a few slots lower the mean number of slots, too.
-            let adds_downtime =
-                is_reduced(run.harm.amount(HarmKind::Downtime), before.amount(HarmKind::Downtime));
-            let is_smaller = |&kind: &_| {
-                is_reduced(before.amount(kind), run.harm.amount(kind))
-                    && !(kind == HarmKind::StuckClient && keeps_gap)
-                    && !(kind == HarmKind::Slots && adds_downtime)
-            };
+            let is_smaller = |&kind: &_| is_gain(kind, &self.found.original, &run);
             let reduced = Vec::from_iter(before.kinds().filter(is_smaller));
             let rises = self.with_own_seed(&run, None).rises_in_first_pair();
             if !run.has_faults_of(&self.found.original, &self.plan) {
@@ -281,5 +266,30 @@ impl ChangeSearch {
         let mut help = Help { change, run, gain, increases, drawbacks: BTreeMap::new() };
         help.add_drawbacks(drawbacks);
         self.found.helps.push(help);
+    }
+}
+
+/// Returns whether a change has reduced a harm, and not just turned it into another.
+fn is_gain(kind: HarmKind, original: &Rerun, changed: &Rerun) -> bool {
+    let before = |kind| original.harm.amount(kind);
+    let after = |kind| changed.harm.amount(kind);
+    if !is_reduced(before(kind), after(kind)) {
+        return false;
+    }
+    match kind {
+        // A client that cannot write during an outage is no longer stuck, but no better off.
+        HarmKind::StuckClient => {
+            let old_gap = Amount::plain(original.longest_gap.unwrap_or_default().0);
+            let new_gap = Amount::plain(changed.longest_gap.unwrap_or_default().0);
+            if old_gap.value == 0 {
+                return true;
+            }
+            let is_longest_gap = !is_reduced(old_gap, Amount::plain(before(kind).value));
+            let has_grown = is_reduced(new_gap, old_gap);
+            !has_grown && (!is_longest_gap || is_reduced(old_gap, new_gap))
+        }
+        // More outages of a few slots lower the mean number of slots, too.
+        HarmKind::Slots => !is_reduced(after(HarmKind::Downtime), before(HarmKind::Downtime)),
+        _ => true,
     }
 }
