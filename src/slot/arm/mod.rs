@@ -181,8 +181,8 @@ fn fold(bytes: &[u8]) -> (u64, bool) {
     let last = table(last);
     let mut hits = vceqq_u8(last, braces);
     let mut sum = vdupq_n_u8(0);
-    let (first, more) = blocks.split_at(blocks.len() % UNROLLED);
-    for blocks in std::iter::once(first).chain(more.chunks_exact(UNROLLED)) {
+    let (first, more) = blocks.as_rchunks::<UNROLLED>();
+    for blocks in std::iter::once(first).chain(more.iter().map(|group| group.as_slice())) {
         sum = products(sum, FOLD_BYTES.0[16 * blocks.len()]);
         for (i, block) in blocks.iter().enumerate() {
             let block = table(block);
