@@ -60,18 +60,29 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
             }
             b'~' => return matches_after_any_text(rest, text, captured),
             _ => {
-                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
-                    let Some((word, synonym)) = synonym(phrase, text.as_bytes()) else {
-                        return false;
-                    };
-                    phrase = &phrase[word.len()..];
-                    text = &text[synonym.len()..];
-                    continue;
-                }
-                text = &text[1..];
+                let pairs = phrase.iter().zip(text.as_bytes());
+                let (own, matched) = match pairs.take_while(|(a, b)| is_same_literal(a, b)).count()
+                {
+                    0 => match synonym(phrase, text.as_bytes()) {
+                        Some((word, synonym)) => (word.len(), synonym.len()),
+                        None => return false,
+                    },
+                    length => (length, length),
+                };
+                phrase = &phrase[own..];
+                text = &text[matched..];
+                continue;
             }
         }
         phrase = rest;
+    }
+}
+
+fn is_same_literal(of_phrase: &u8, of_text: &u8) -> bool {
+    if of_phrase == of_text {
+        !matches!(of_phrase, b'$' | b'%' | b'@' | b'~')
+    } else {
+        of_phrase.eq_ignore_ascii_case(of_text)
     }
 }
 
@@ -119,6 +130,9 @@ fn all_captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
 
 /// Returns the word with which the pattern begins, and its synonym, if the text begins with that.
 fn synonym(phrase: &[u8], text: &[u8]) -> Option<(&'static [u8], &'static [u8])> {
+    if !may_match(phrase, text) {
+        return None;
+    }
     let is_used = |(word, synonym): &(&[u8], &[u8])| {
         starts_with_word(phrase, word) && starts_with_word(text, synonym)
     };

@@ -48,7 +48,8 @@ impl NodeSet {
 
     /// Returns the nodes in the order of their rows.
     pub fn to_vec(&self) -> Vec<Node> {
-        let mut nodes = Vec::new();
+        let mut nodes =
+            Vec::with_capacity(self.words.iter().map(|word| word.count_ones() as usize).sum());
         for (index, mut word) in self.words.iter().copied().enumerate() {
             while word != 0 {
                 nodes.push(Node::at(index * 64 + word.trailing_zeros() as usize));

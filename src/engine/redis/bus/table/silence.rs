@@ -48,24 +48,23 @@ impl Silence {
         nodes: impl Iterator<Item = Node>,
         heartbeat: impl Fn(Node) -> Heartbeat,
     ) -> Vec<Node> {
-        let mut silent = Vec::new();
         if self.earliest >= time_ms {
-            return silent;
+            return Vec::new();
         }
         if self.unwatched_from < time_ms {
             let starts = nodes.map(|node| (node, silent_from(heartbeat(node))));
             self.watch_before(time_ms + LOOKAHEAD_MS, starts);
         }
         self.earliest = self.unwatched_from;
-        for node in self.watched.to_vec() {
+        let mut silent = self.watched.to_vec();
+        silent.retain(|&node| {
             let from = silent_from(heartbeat(node));
             self.earliest = self.earliest.min(from);
-            if from < time_ms {
-                silent.push(node);
-            } else if from >= self.unwatched_from {
+            if from >= time_ms.max(self.unwatched_from) {
                 self.watched.remove(node);
             }
-        }
+            from < time_ms
+        });
         silent
     }
 
