@@ -42,8 +42,8 @@ pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     losses.sort_by_key(|lost| lost.ack_times());
     let mut table = Table::new([
         Column::right(tr!("lost", "丢失")),
-        Column::fixed(tr!("acknowledged at", "确认时间")),
-        Column::fixed(tr!("by", "确认者")),
+        Column::fixed(tr!("client got OK at", "客户端收到 OK")),
+        Column::fixed(tr!("from", "来自")),
         Column::right(tr!("then", "随后")),
         Column::left(tr!("what happened", "发生了什么")),
     ]);

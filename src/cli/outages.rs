@@ -8,7 +8,9 @@ use serde::Serialize;
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::episodes::{Blame, Episode};
-use crate::analysis::explain::outage::{self, stalls_sentence, story, why_on_replica, why_stuck};
+use crate::analysis::explain::outage::{
+    self, stalls_sentence, timed_causes, why_on_replica, why_stuck,
+};
 use crate::analysis::explain::summary::Summary;
 use crate::slot::SLOTS;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
@@ -18,6 +20,9 @@ use engine::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
 const MAX_ROWS: usize = 3;
+/// The number of causes that get a row without `-v`: of a single outage, and of one among several.
+const MAX_CAUSES_ALONE: usize = 4;
+const MAX_CAUSES: usize = 2;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
 
@@ -25,19 +30,41 @@ struct OutageRow {
     span: Span,
     slots: String,
     cause: String,
+    /// The rows of its causes, if it has several.
+    parts: Vec<OutageRow>,
 }
 
 impl OutageRow {
-    fn cells(self, w: &World) -> Vec<Cell> {
+    fn new(span: Span, cause: String) -> OutageRow {
+        OutageRow { span, slots: String::new(), cause, parts: Vec::new() }
+    }
+
+    fn of_outage(w: &World, outage: &Outage, most: usize) -> OutageRow {
+        let slots = extent(outage);
+        let mut causes = timed_causes(w, outage);
+        if let [(_, cause)] = &causes[..] {
+            return OutageRow { slots, ..OutageRow::new(outage.span, cause.clone()) };
+        }
+        let cause = tr!("an outage; its main causes:", "一次不可用，主要原因：");
+        causes.truncate(most);
+        causes.sort_by_key(|(span, _)| span.from);
+        let parts = causes.into_iter().map(|(span, cause)| OutageRow::new(span, cause)).collect();
+        OutageRow { span: outage.span, slots, cause, parts }
+    }
+
+    fn add_to(self, table: &mut Table, w: &World, tone: Tone) {
         let from = self.span.from.since(w.formed_at.unwrap_or_default()).readable();
         let length = self.span.length().readable();
         let length = if self.span.is_over { length } else { format!("≥{length}") };
-        let mut cells = vec![Cell::new(Tone::Dim, from), length.into()];
+        let mut cells = vec![Cell::new(Tone::Dim, from), Cell::new(tone, length)];
         if w.is_cluster() {
             cells.push(self.slots.into());
         }
-        cells.push(self.cause.into());
-        cells
+        cells.push(Cell::new(tone, self.cause));
+        table.row(cells);
+        for part in self.parts {
+            OutageRow { cause: format!("- {}", part.cause), ..part }.add_to(table, w, Tone::Dim);
+        }
     }
 }
 
@@ -53,8 +80,13 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let last_column = columns.len();
     columns.push(Column::left(tr!("cause", "原因")));
     let mut table = Table::new(columns);
-    for row in longest_rows(w, summary, most) {
-        table.row(row.cells(w));
+    let most_causes = match all {
+        _ if report.is_verbose() => MAX_VERBOSE_ROWS,
+        1 => MAX_CAUSES_ALONE,
+        _ => MAX_CAUSES,
+    };
+    for row in longest_rows(w, summary, most, most_causes) {
+        row.add_to(&mut table, w, Tone::Plain);
     }
     if all > most {
         let others = counted(all - most, "shorter one", "次较短的");
@@ -68,19 +100,18 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
 }
 
 /// Returns at most `most` rows in chronological order. Times that are not over count as longest.
-fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
+fn longest_rows(w: &World, summary: &Summary, most: usize, most_causes: usize) -> Vec<OutageRow> {
     let rank = |span: Span| (span.is_over, Reverse(span.length()));
     let mut outages = Vec::from_iter(&summary.account.outages);
     outages.sort_by_key(|outage| rank(outage.span));
     let mut rows = Vec::new();
     for outage in outages.iter().take(most) {
-        let cause = story(w, outage);
-        rows.push(OutageRow { span: outage.span, slots: extent(outage), cause });
+        rows.push(OutageRow::of_outage(w, outage, most_causes));
     }
     for time in summary.account.splits() {
         let masters = outage::names(w, &time.masters);
         let cause = tr!("rival masters: {masters}", "并存的主节点：{masters}");
-        rows.push(OutageRow { span: time.span, slots: String::new(), cause });
+        rows.push(OutageRow::new(time.span, cause));
     }
     rows.sort_by_key(|row| rank(row.span));
     rows.truncate(most);
@@ -113,7 +144,8 @@ pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
         report.text(sentence);
     }
     let mut by_setback: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for stuck in &summary.stuck {
+    // In a gap that is mostly an outage, the usual setback is the outage's.
+    for stuck in summary.stuck.iter().filter(|it| it.own_part * 3 >= it.span.length()) {
         by_setback.entry(stuck.setback).or_default().push(stuck.client);
     }
     for (setback, mut clients) in by_setback {

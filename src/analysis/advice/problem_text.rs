@@ -65,9 +65,9 @@ impl Problem {
             ProblemKind::OutOfReach => {
                 tr_plural!(
                     count,
-                    "clients cannot reach the master {nodes}",
-                    "clients cannot reach the masters {nodes}",
-                    "客户端连不上主节点 {nodes}"
+                    "not all clients can reach the master {nodes}",
+                    "not all clients can reach the masters {nodes}",
+                    "有客户端连不上主节点 {nodes}"
                 )
             }
             ProblemKind::Stopped => {

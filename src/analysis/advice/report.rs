@@ -87,6 +87,13 @@ impl Advice {
         let patience = self.time_tried.rounded();
         Some(match self.idle.writable_after {
             Some(Dur::ZERO) => return None,
+            Some(time) if !self.idle.demoted.is_empty() => {
+                let time = Seconds::of(time);
+                tr!(
+                    "Without a repair, one master is left within {time}.",
+                    "如果不修复，{time} 内会只剩一个主节点。"
+                )
+            }
             Some(time) => {
                 let time = Seconds::of(time);
                 tr!(
@@ -186,10 +193,7 @@ impl Advice {
 }
 
 pub(crate) fn no_remedy() -> String {
-    tr!(
-        "Each simulated remedy was unsafe, or did not help.",
-        "演练过的办法要么不安全，要么不起作用。"
-    )
+    tr!("No safe repair for this state was found.", "没有找到能安全修复当前状态的办法。")
 }
 
 impl RepairPlan {

@@ -13,13 +13,20 @@ use engine::trace::Names as _;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::plan::Action;
+use engine::world::routine::Routine;
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const MAX_LINE_CHARS: usize = 120;
 
-/// For each kind of harm, the entries of the journal that are to blame.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Causes(pub BTreeMap<HarmKind, Vec<Entry>>);
+pub(crate) type Causes = BTreeMap<HarmKind, Culprits>;
+
+/// The entries of the journal that are to blame for a harm.
+#[derive(Clone, Debug)]
+pub(crate) struct Culprits {
+    pub faults: Vec<Entry>,
+    /// Whether later faults would have done the same harm without them.
+    pub has_rivals: bool,
+}
 
 /// Returns whether all faults and commands of a run come from one step.
 pub(crate) fn has_one_fault(w: &World) -> bool {
@@ -54,7 +61,12 @@ pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
             names.push(describe_fault_of(w, first, &abbreviated_names(&nodes)));
         } else {
             let at = first.from.since(w.formed_at.unwrap_or_default()).readable();
-            names.push(tr!("the step at {at}", "{at} 时的步骤"));
+            names.push(match first.step_index.and_then(|index| w.plan.steps[index].routine) {
+                Some(Routine::Rolling(_)) => {
+                    tr!("the rolling restart at {at}", "{at} 时的滚动重启")
+                }
+                _ => tr!("the step at {at}", "{at} 时的步骤"),
+            });
         }
     }
     abbreviated_names(&names)
@@ -132,13 +144,13 @@ pub(crate) fn describe_misses(w: &World) -> Option<String> {
     let at = at.since(w.formed_at?).readable();
     let text = match kind.and(node).map(|node| w.names.host_name(node)) {
         Some(node) => tr!(
-            "the step at {at} hit nothing, because {node} was not running",
-            "{at} 时的步骤落空了，因为 {node} 没有在运行"
+            "{node} was already down when the step at {at} hit it",
+            "{at} 时的步骤执行时，{node} 已经下线"
         ),
         None => tr!("the step at {at} found nothing to repair", "{at} 时的步骤没有需要修复的对象"),
     };
     Some(match others.len() {
         0 => text,
-        more => tr!("{text} ({more} more without effect)", "{text}（另有 {more} 次落空）"),
+        more => tr!("{text} ({more} more like this)", "{text}（另有 {more} 次类似情况）"),
     })
 }

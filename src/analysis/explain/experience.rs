@@ -1,6 +1,7 @@
 //! What a run was like apart from its failovers: requests, replication, stale reads and the work of
 //! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
 
+use super::episodes::since_formed;
 use super::outage::names;
 use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
 use engine::base::{Dur, Histogram, tr};
@@ -246,16 +247,18 @@ impl Experience {
     fn sync_sentence(&self, w: &World) -> Option<String> {
         let WorstGap { replica, span, full_syncs } = self.worst_gap()?;
         let replica = w.names.host_name(replica);
+        let from = since_formed(w, span.from).readable();
         let time = span.length().readable();
         let syncs = counted(full_syncs, "full synchronisation", "次全量同步");
         Some(match (span.is_over, full_syncs) {
             (true, 0) => tr!(
-                "{replica} was back in sync after {time}, by a partial synchronisation.",
-                "{replica} 通过部分同步，在 {time} 后恢复同步。"
+                "From {from} on, {replica} was up but out of sync for {time}. A partial \
+                 synchronisation was enough.",
+                "从 {from} 起，{replica} 在运行但有 {time} 没有同步，部分同步后恢复。"
             ),
             (true, _) => tr!(
-                "{replica} was back in sync after {time} and {syncs}.",
-                "{replica} 经过 {syncs}，在 {time} 后恢复同步。"
+                "From {from} on, {replica} was up but out of sync for {time}, and needed {syncs}.",
+                "从 {from} 起，{replica} 在运行但有 {time} 没有同步，经过 {syncs}才恢复。"
             ),
             (false, 0) => tr!(
                 "{replica} has been out of sync for {time}.",
@@ -286,7 +289,14 @@ impl Experience {
 
     fn lag_sentence(&self) -> Option<String> {
         let mut parts = Vec::new();
-        if self.has_notable_lag() {
+        // A replica lacks more than its lag shows if it has another history, or if its master was
+        // down for a part of the time.
+        let is_stranger = |cause| self.syncs.count(Some(cause)) > 0;
+        if self.has_notable_lag()
+            && self.syncs.longest_gap() <= self.total.lag * 2
+            && !is_stranger(SyncCause::NoHistory)
+            && !is_stranger(SyncCause::OtherHistory)
+        {
             let time = self.total.lag.readable();
             let size = bytes(self.total.lag_bytes);
             parts.push(tr!(

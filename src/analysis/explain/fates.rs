@@ -4,8 +4,8 @@ use super::recap::Recap;
 use super::story::just_before;
 use super::summary::Restart;
 use super::{Absence, Failover, absences, analyse, by_command, sentinel};
-use engine::base::{Id as _, SimTime};
-use engine::trace::{Event, Fact, HostId};
+use engine::base::Id as _;
+use engine::trace::{Event, Fact};
 use engine::world::World;
 use engine::world::probe::stances::Role;
 
@@ -89,21 +89,10 @@ fn restarts(w: &World, away: &[Absence]) -> Vec<Restart> {
         if let Some(to) = absence.to
             && before.is_none_or(|(_, stance)| !matches!(stance.role, Role::Replica { .. }))
         {
-            let ready = after_loading(w, absence.host, to);
-            restarts.push(Restart { master, from: absence.from, to, ready });
+            restarts.push(Restart { master, from: absence.from, to });
         }
     }
     restarts
-}
-
-/// Returns when a server that was started has loaded its data, if that took a second or more.
-fn after_loading(w: &World, host: HostId, started: SimTime) -> SimTime {
-    let later = &w.trace.events[w.trace.events.partition_point(|event| event.at < started)..];
-    let mut own = later.iter().filter(|event| event.host == host);
-    match own.find(|event| matches!(event.fact, Fact::Loaded { .. } | Fact::Ready { .. })) {
-        Some(&Event { at, fact: Fact::Loaded { ms: 1000.., .. }, .. }) => at,
-        _ => started,
-    }
 }
 
 /// Returns whether a failover began before the master was back.

@@ -23,9 +23,45 @@ pub(crate) struct Ground {
     pub reason: Reason,
     pub backdrop: Option<Backdrop>,
     pub began: SimTime,
-    /// The time for which it held, summed over its masters.
-    pub length: Dur,
-    pub masters: Vec<HostId>,
+    /// Each time for which it held, in the order in which they began.
+    pub spans: Vec<(HostId, Span)>,
+}
+
+impl Ground {
+    /// Returns the time for which it held, summed over its masters.
+    pub fn length(&self) -> Dur {
+        Dur(self.spans.iter().map(|(_, span)| span.length().0).sum())
+    }
+
+    pub fn masters(&self) -> Vec<HostId> {
+        Vec::from_iter(BTreeSet::from_iter(self.spans.iter().map(|&(master, _)| master)))
+    }
+
+    /// Returns a part for each set of masters for which it began and ended together.
+    pub fn split(&self) -> Vec<Ground> {
+        let is_near = |a: SimTime, b: SimTime| a.max(b).since(a.min(b)) <= STATE_DELAY;
+        let mut unbroken: Vec<(HostId, Span)> = Vec::new();
+        for &(master, span) in &self.spans {
+            match unbroken.iter_mut().find(|it| it.0 == master && is_near(it.1.to, span.from)) {
+                Some((_, earlier)) => *earlier = Span { from: earlier.from, ..span },
+                None => unbroken.push((master, span)),
+            }
+        }
+        let mut parts: Vec<Ground> = Vec::new();
+        for (master, span) in unbroken {
+            let is_together = |part: &&mut Ground| {
+                let (_, first) = part.spans[0];
+                is_near(first.from, span.from) && is_near(first.to, span.to)
+            };
+            match parts.iter_mut().find(is_together) {
+                Some(part) => part.spans.push((master, span)),
+                None => {
+                    parts.push(Ground { began: span.from, spans: vec![(master, span)], ..*self })
+                }
+            }
+        }
+        parts
+    }
 }
 
 /// What lay behind a master that was busy, or that answered CLUSTERDOWN.
@@ -46,7 +82,8 @@ pub(crate) enum Backdrop {
 /// side, and what follows from the absence of a master.
 pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
     let brief = brief_causes(outage);
-    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
+    let is_absence = |cause: &Cause| cause.reason.is_absence() && !brief.contains(cause);
+    let absences = outage.causes.iter().filter(|(cause, _)| is_absence(cause));
     let absent_until = absences.map(|(_, span)| span.to).max();
     let mut grounds: Vec<Ground> = Vec::new();
     for &(cause, span) in &outage.causes {
@@ -63,19 +100,13 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
         let is_same = |it: &&mut Ground| {
             let is_together = span.from.since(it.began) * 5 <= outage.span.length();
             (it.reason, it.backdrop) == (reason, backdrop)
-                && (is_together || it.masters.contains(&master))
+                && (is_together || it.spans.iter().any(|&(known, _)| known == master))
         };
         match grounds.iter_mut().find(is_same) {
-            Some(known) => {
-                if !known.masters.contains(&master) {
-                    known.masters.push(master);
-                }
-                known.length += span.length();
-            }
+            Some(known) => known.spans.push((master, span)),
             None => {
-                let masters = vec![master];
-                let length = span.length();
-                grounds.push(Ground { reason, backdrop, began: span.from, length, masters });
+                let spans = vec![(master, span)];
+                grounds.push(Ground { reason, backdrop, began: span.from, spans });
             }
         }
     }

@@ -29,6 +29,17 @@ pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
     })
 }
 
+/// Explains why the longest outage exceeds a client's longest gap, which is that of one shard.
+pub(crate) fn shifting_sentence(w: &World, account: &Account) -> Option<String> {
+    let outage = account.longest_outage()?;
+    let has_shifted = outage.time_by_slots.keys().any(|&slots| slots < outage.slots.len());
+    let mut gaps = longest_gaps(w).filter(|(client, _)| outage.clients.contains_key(client));
+    let is_shorter = |gap: Dur| gap * 20 < outage.span.length() * 19;
+    (has_shifted && gaps.any(|(_, gap)| gap.is_some_and(is_shorter))).then(|| {
+        tr!("Some slots were down for only a part of it.", "其中有些槽只有部分时间不可用。")
+    })
+}
+
 /// Says for how long forks held writes up. `None` if they never did.
 pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
     let longest = account.stalls.iter().map(|stall| stall.span.length()).max()?.readable();
@@ -67,15 +78,20 @@ pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> Option<String> {
         return None;
     }
     let gap = gap.readable();
+    let target = if w.is_cluster() {
+        tr!(" to at least one shard", "至少一个分片")
+    } else {
+        String::new()
+    };
     Some(if stuck.span.is_over {
         tr!(
-            "The client \"{client}\" could not write for {gap}.",
-            "客户端“{client}”有 {gap} 无法写入。"
+            "The client \"{client}\" could not write{target} for {gap}.",
+            "客户端“{client}”有 {gap} 无法写入{target}。"
         )
     } else {
         tr!(
-            "The client \"{client}\" could not write for {gap}, and still cannot.",
-            "客户端“{client}”已有 {gap} 无法写入，仍未恢复。"
+            "The client \"{client}\" could not write{target} for {gap}, and still cannot.",
+            "客户端“{client}”已有 {gap} 无法写入{target}，仍未恢复。"
         )
     })
 }
@@ -129,7 +145,9 @@ pub(crate) fn describe_setback(setback: Setback) -> String {
         Setback::Unconfirmed => {
             tr!("too few replicas confirmed the writes", "确认写入的从节点不够")
         }
-        Setback::Waited => tr!("most requests got no reply", "大多数请求等不到回复"),
+        Setback::Waited => {
+            tr!("most requests got no connection or no reply", "大多数请求连不上或等不到回复")
+        }
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")
         }

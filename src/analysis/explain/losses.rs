@@ -9,7 +9,7 @@ use crate::support::report::{bytes, counted};
 use engine::base::{Id as _, SimTime, tr};
 use engine::check::ledger::{Loss, LossCourse, LossGroup, LostData};
 use engine::check::{Book, Cause};
-use engine::trace::{Fact, HostId};
+use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::World;
 use engine::world::probe::stances::Role;
 
@@ -90,7 +90,7 @@ pub(crate) fn ack_period(w: &World, lost: &LossGroup) -> String {
 }
 
 /// Returns the event that lost the writes, and what became of their last copy. An event has no time
-/// if the loss was only noticed later.
+/// if it came before the writes, or if the loss was only noticed later.
 pub(crate) fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String)> {
     let sync = removal(w, loss).filter(|removal| removal.is_by_sync);
     let copy = match (sync, loss.copy_on.map(|node| w.names.host_name(node))) {
@@ -115,17 +115,26 @@ fn time_of_loss(w: &World, loss: Loss) -> Option<SimTime> {
             let own = w.trace.events.iter().filter(|it| it.host == master && it.at <= loss.at);
             own.filter(|it| matches!(it.fact, Fact::Started { .. })).map(|it| it.at).next_back()
         }
-        (LossCourse::Stray { owner: Some(owner), .. }, _) if was_never_promoted(w, owner) => None,
-        (LossCourse::Stray { was_replaced: false, .. }, _)
+        (LossCourse::Stray { .. }, _)
         | (LossCourse::Other, Cause::Overtaken | Cause::Unexplained) => None,
         _ => Some(loss.at),
     }
 }
 
+fn events_at(w: &World, at: SimTime) -> impl Iterator<Item = &Event> + Clone {
+    let events = &w.trace.events[w.trace.events.partition_point(|event| event.at < at)..];
+    events.iter().take_while(move |event| event.at == at)
+}
+
+/// Returns whether a sentinel saw a promotion at this time. The promotion itself came earlier.
+fn is_switch_of_sentinel(w: &World, at: SimTime) -> bool {
+    events_at(w, at)
+        .any(|event| matches!(&event.fact, Fact::Sentinel(it) if it.event == Kind::Promoted))
+}
+
 /// Returns whether a master was told to follow another at this time, without a promotion.
 fn has_stepped_down(w: &World, master: HostId, at: SimTime) -> bool {
-    let events = &w.trace.events[w.trace.events.partition_point(|event| event.at < at)..];
-    let mut then = events.iter().take_while(|event| event.at == at);
+    let mut then = events_at(w, at);
     then.clone().any(|it| it.host == master && matches!(it.fact, Fact::ReplicaofEnabled { .. }))
         && !then.any(|it| matches!(it.fact, Fact::MasterModeEnabled { .. }))
 }
@@ -147,6 +156,9 @@ fn describe_loss(w: &World, loss: Loss) -> String {
             let new = name(successor);
             tr!("{old} became a replica of {new}", "{old} 成为 {new} 的从节点")
         }
+        LossCourse::Unreplicated { successor, .. } if is_switch_of_sentinel(w, loss.at) => {
+            tr!("a sentinel switched to {}", "哨兵切换到了 {}", name(successor))
+        }
         LossCourse::Unreplicated { successor, .. } => {
             tr!("{} took over without them", "{} 没有这些写入就接替了", name(successor))
         }
@@ -156,7 +168,8 @@ fn describe_loss(w: &World, loss: Loss) -> String {
             tr!("{} had a newer claim to the slot", "{} 对该槽的声明更新", name(owner))
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
-            tr!("{} had already replaced {}", "{} 已经接替了 {}", name(owner), name(master))
+            let at = since_formed(w, loss.at).readable();
+            tr!("{} replaced {} at {at}", "{} 在 {at} 时接替了 {}", name(owner), name(master))
         }
         LossCourse::Stray { .. } => tr!("another node was the master", "主节点是另一个节点"),
         LossCourse::Restart { master } if loss.cause == Cause::EmptyRestart => {

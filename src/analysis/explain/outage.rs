@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
-    describe_setback, outages_sentence, split_sentence, stalls_sentence, stuck_sentence,
-    why_on_replica, why_stuck,
+    describe_setback, outages_sentence, shifting_sentence, split_sentence, stalls_sentence,
+    stuck_sentence, why_on_replica, why_stuck,
 };
 use crate::support::report::{abbreviated_names, counted};
 use engine::base::tr;
-use engine::service::{Outage, Reason, Refusal};
+use engine::service::{Outage, Reason, Refusal, Span};
 use engine::trace::HostId;
 use engine::world::World;
 
@@ -32,16 +32,28 @@ pub(crate) fn story(w: &World, outage: &Outage) -> String {
 
 /// Keeps the [`MAX_REASONS`] longest grounds, in the order in which they began.
 fn keep_longest(grounds: &mut Vec<Ground>) {
-    grounds.sort_by_key(|ground| Reverse(ground.length));
+    grounds.sort_by_key(|ground| Reverse(ground.length()));
     grounds.truncate(MAX_REASONS);
     grounds.sort_by_key(|ground| ground.began);
 }
 
+/// Returns each cause of an outage with its own time, the longest first.
+pub(crate) fn timed_causes(w: &World, outage: &Outage) -> Vec<(Span, String)> {
+    let mut causes = Vec::new();
+    for part in grounds(w, outage).iter().flat_map(Ground::split) {
+        let (_, span) = part.spans[0];
+        causes.push((span, describe_ground(w, outage, &part)));
+    }
+    causes.sort_by_key(|(span, _)| Reverse(span.length()));
+    causes
+}
+
 fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
+    let masters = ground.masters();
     match ground.backdrop {
-        Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
-        None if ground.reason == Reason::CutOff => describe_cuts(w, outage, &ground.masters),
-        None => describe_reason(w, ground.reason, &ground.masters),
+        Some(backdrop) => describe_backdrop(w, backdrop, &masters),
+        None if ground.reason == Reason::CutOff => describe_cuts(w, outage, &masters),
+        None => describe_reason(w, ground.reason, &masters),
     }
 }
 

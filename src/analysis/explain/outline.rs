@@ -89,7 +89,8 @@ impl FailoverOutline {
         Some(story.delayed_since(self.victim, suspicion.at, timeout).unwrap_or(suspicion.at))
     }
 
-    /// Of the latest suspicion of each node, returns the earliest.
+    /// Of the latest suspicion of each node, returns the earliest. A node that is cut off from the
+    /// winner suspects everybody, and begins no failover.
     fn first_lasting_suspicion<'a>(
         &self,
         story: TraceStory<'a>,
@@ -98,7 +99,9 @@ impl FailoverOutline {
     ) -> Option<&'a Event> {
         let mut latest: BTreeMap<HostId, &Event> = BTreeMap::new();
         for e in story.about(self.victim).events(from, until) {
-            if matches!(e.fact, Fact::Pfail { node } if node == self.victim_node) {
+            if matches!(e.fact, Fact::Pfail { node } if node == self.victim_node)
+                && !self.promotion.is_some_and(|it| story.is_cut(e.host, it.winner, e.at))
+            {
                 latest.insert(e.host, e);
             }
         }

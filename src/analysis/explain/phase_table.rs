@@ -54,10 +54,10 @@ impl Recap {
     /// Returns the client's part: from the end of the outage to its first write.
     fn first_write_row(&self) -> Option<PhaseRow> {
         let client = self.client.as_ref()?;
-        self.successor.as_ref()?;
+        let new = self.successor.as_ref()?;
         let served = self.milestones.promoted.max(self.outage.map(|outage| outage.to))?;
         let write = self.milestones.writable.filter(|&write| write > served)?;
-        let note = tr!("by {client}, after the outage", "中断结束后，{client} 写入成功");
+        let note = tr!("until {client} writes to {new}", "直到 {client} 写入 {new}");
         Some(PhaseRow {
             name: Phase::FirstWrite.name().to_string(),
             length: write.since(served),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::ExplainedPhase;
 use crate::support::report::counted;
 use engine::base::{Dur, SimTime, tr};
-use engine::service::{Account, MIN_OUTAGE, Reason, Span};
+use engine::service::{Account, MIN_OUTAGE, Reason, Refusal, Span};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::world::World;
 
@@ -74,6 +74,11 @@ impl Recap {
         };
         let Some(outage) = account.outage_of(master, began, promoted) else { return };
         self.outage = Some(outage.span);
+        // A cluster without a majority has refused writes before FAIL.
+        self.is_cluster_down &= !outage.causes.iter().any(|(cause, span)| {
+            cause.reason == Reason::Refuses(Refusal::ClusterDown)
+                && Some(span.from + MIN_OUTAGE) < times.failed
+        });
         if self.client.is_none() {
             // The outage may have ended because the old master came back.
             let successor = self.successor.as_ref().and_then(|name| w.host(name));
@@ -192,7 +197,10 @@ impl Recap {
         let new = self.successor.as_ref()?;
         Some(match (&self.leader, self.votes) {
             (Some(leader), _) => {
-                tr!("{leader} has promoted {new}", "{leader} 已把 {new} 提升为主节点")
+                tr!(
+                    "{leader} sees that {new} is the master now",
+                    "{leader} 确认 {new} 已成为主节点"
+                )
             }
             (None, Some(votes)) => {
                 let votes = counted(votes, "vote", "票");

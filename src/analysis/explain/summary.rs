@@ -12,12 +12,14 @@
 //!
 //! Outages come from [`engine::service`]. The phases are defined in [`engine::trace::phase`].
 
+use std::collections::BTreeSet;
+
 use super::experience::overload_sentence;
 use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::fates::MasterFates;
 use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
-use super::outage::{outages_sentence, split_sentence, stuck_sentence};
+use super::outage::{outages_sentence, shifting_sentence, split_sentence, stuck_sentence};
 use super::recap::Recap;
 use super::story::stops_process;
 use super::{forms_in_part, lost_masters, waits_for};
@@ -70,8 +72,6 @@ pub(crate) struct Restart {
     pub master: String,
     pub from: SimTime,
     pub to: SimTime,
-    /// When it had loaded its data.
-    pub ready: SimTime,
 }
 
 impl Summary {
@@ -156,9 +156,10 @@ impl Summary {
             sentences.insert(0, overload);
         }
         // The worst harm comes first.
-        let mut outages = outages_sentence(&self.account);
+        let mut outages = Vec::from_iter(outages_sentence(&self.account));
+        outages.extend(shifting_sentence(w, &self.account));
         if self.account.open_outage().is_some() {
-            sentences.extend(outages.take());
+            sentences.append(&mut outages);
         }
         sentences.extend(lost_data_sentence(w, &self.lost_data));
         sentences.extend(lost_sentence(self.lost_writes()));
@@ -237,41 +238,31 @@ impl Summary {
     }
 
     fn no_failover_text(&self) -> String {
-        match (&self.restarts[..], self.attempts.first()) {
-            ([], None) => tr!("No failover took place.", "没有发生故障转移。"),
-            ([], Some(attempt)) if attempt.milestones.is_manual => tr!(
-                "The failover of {} by command was not completed.",
-                "按命令对 {} 进行的故障转移没有完成。",
-                attempt.master
-            ),
-            ([], Some(attempt)) => tr!(
-                "{} was considered down, but was not replaced.",
-                "{} 曾被判定下线，但没有被接替。",
-                attempt.master
-            ),
-            ([restart], _) if self.was_found_down(restart) => tr!(
-                "{} was considered down, but nobody replaced it. It was back after {}.",
-                "{} 被判定下线，但没有被接替，在 {} 后恢复运行。",
-                restart.master,
-                restart.ready.since(restart.from).readable()
-            ),
-            ([restart], _) if restart.from == restart.ready => tr!(
-                "No failover took place: {} restarted at once.",
-                "没有发生故障转移：{} 立即重启了。",
-                restart.master
-            ),
-            ([restart], _) => tr!(
-                "No failover took place: {} was back after {}.",
-                "没有发生故障转移：{} 在 {} 后恢复运行。",
-                restart.master,
-                restart.ready.since(restart.from).readable()
-            ),
-            (restarts, _) => tr!(
-                "No failover took place, although there were {} restarts of masters.",
-                "没有发生故障转移，但主节点重启了 {} 次。",
-                restarts.len()
-            ),
-        }
+        let restarted = BTreeSet::from_iter(self.restarts.iter().map(|restart| &restart.master));
+        let restarted = abbreviated_names(&Vec::from_iter(restarted));
+        let found_down = self.restarts.iter().find(|restart| self.was_found_down(restart));
+        let suspect = match (found_down, self.attempts.first()) {
+            (Some(restart), _) => &restart.master,
+            _ if !restarted.is_empty() => {
+                return tr!(
+                    "{restarted} restarted. No failover took place.",
+                    "{restarted} 重启过，没有发生故障转移。"
+                );
+            }
+            (None, None) => return tr!("No failover took place.", "没有发生故障转移。"),
+            (None, Some(attempt)) if attempt.milestones.is_manual => {
+                return tr!(
+                    "The failover of {} by command was not completed.",
+                    "按命令对 {} 进行的故障转移没有完成。",
+                    attempt.master
+                );
+            }
+            (None, Some(attempt)) => &attempt.master,
+        };
+        tr!(
+            "{suspect} was considered down, but was not replaced.",
+            "{suspect} 曾被判定下线，但没有被接替。"
+        )
     }
 
     /// Adds what the deployment waits for, and the remarks.

@@ -273,7 +273,7 @@ impl LoserWhy {
             LoserWhy::TooFewVotes { granted, needed, denied } => {
                 return tr!(
                     lang,
-                    "{granted} of {needed} votes needed, {denied} refused",
+                    "it needed {needed} votes, got {granted}, and was refused {denied}",
                     "需要 {needed} 票，得到 {granted} 票，{denied} 票被拒绝"
                 );
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Original;
-use crate::analysis::explain::causes::{Causes, has_one_fault};
+use crate::analysis::explain::causes::{Causes, Culprits, has_one_fault};
 use engine::check::recovery::RunLength;
 use engine::check::{Cause, Outcome, ledger};
 use engine::rerun::gain::is_reduced;
@@ -38,7 +38,8 @@ impl Costs {
 pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option<Causes> {
     let w = &original.outcome.world;
     if has_one_fault(w) {
-        return Some(Causes(HarmKind::ALL.map(|kind| (kind, w.journal.entries.clone())).into()));
+        let culprits = Culprits { faults: w.journal.entries.clone(), has_rivals: false };
+        return Some(HarmKind::ALL.map(|kind| (kind, culprits.clone())).into());
     }
     let own = Costs::of(original.outcome, original.length);
     let harm = own.harm;
@@ -58,6 +59,7 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
             if is_hidden { harm.amount(kind) } else { costs.harm.amount(kind) }
         };
         let mut steps = search.needed_alone(&suspects, &amount)?;
+        let mut has_rivals = false;
         if kind == HarmKind::LostWrites && steps.is_empty() {
             // Another fault may only lose as many writes in another way.
             search.add_redundant(&mut steps, &suspects, &|costs: &Costs| costs.lost(main_loss))?;
@@ -68,12 +70,14 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
                 }
             }
         } else {
+            let needed_alone = steps.len();
             search.add_redundant(&mut steps, &suspects, &amount)?;
+            has_rivals = steps.len() > needed_alone;
         }
         let mut faults = w.journal.entries.clone();
         faults.retain(|fault| fault.step_index.is_some_and(|step| steps.contains(&step)));
         if !faults.is_empty() {
-            causes.0.insert(kind, faults);
+            causes.insert(kind, Culprits { faults, has_rivals });
         }
     }
     Some(causes)

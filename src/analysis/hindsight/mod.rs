@@ -31,8 +31,9 @@ pub(crate) struct Hindsight {
     pub original: Rerun,
     /// In the order of the harms that they reduce, and otherwise in that of the catalogue.
     pub helps: Vec<Help>,
-    /// The changes that only make the run worse, with the worst harm that grows.
-    pub harmful: Vec<(Change, Rerun, HarmKind)>,
+    /// The other changes that make a difference with the seed of the run, each with the worst harm
+    /// that grows.
+    pub others: Vec<(Change, Rerun, Option<HarmKind>)>,
     pub without_effect: Vec<Change>,
     /// The changes with which the faults hit other nodes, or do not happen.
     pub incomparable: Vec<Change>,
@@ -48,7 +49,7 @@ pub(crate) struct Hindsight {
 impl Hindsight {
     /// Returns the number of changes for which there is an answer.
     pub fn tried(&self) -> usize {
-        self.helps.len() + self.harmful.len() + self.without_effect.len() + self.incomparable.len()
+        self.helps.len() + self.others.len() + self.without_effect.len() + self.incomparable.len()
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::drawback::{Occasion, PairedRuns};
 use super::vetting::Vetting;
-use super::words::has_figure;
+use super::words::{differ, figures, has_figure, hidden_gap};
 use super::{Change, Help, Hindsight, Original};
 use crate::scenario::Directives;
 use engine::rerun::gain::{Differences, is_reduced};
@@ -25,7 +25,7 @@ const SEEDS_PER_SMALL_ROUND: usize = 3;
 /// About one in this many changes makes a difference with the seed of the run.
 const CHANGES_PER_CANDIDATE: usize = 4;
 
-/// A change that has made a difference with the seed of the run.
+/// A change that has reduced a harm with the seed of the run.
 struct Candidate {
     change: Change,
     plan: Arc<Plan>,
@@ -97,7 +97,7 @@ impl ChangeSearch {
             found: Hindsight {
                 original: own_run,
                 helps: Vec::new(),
-                harmful: Vec::new(),
+                others: Vec::new(),
                 without_effect: Vec::new(),
                 incomparable: Vec::new(),
                 untried,
@@ -177,7 +177,7 @@ impl ChangeSearch {
         self.baseline.len() == self.candidates.front().map_or(0, |it| it.other_seeds.len())
     }
 
-    /// Keeps the changes that make a difference with the seed of the run.
+    /// Keeps the changes that reduce a harm with the seed of the run.
     fn screen(&mut self, reruns: Vec<Option<Rerun>>) {
         let before = self.found.original.harm;
         let mut candidates = Vec::new();
@@ -192,18 +192,31 @@ impl ChangeSearch {
             let rises = self.with_own_seed(&run, None).rises_in_first_pair();
             if !run.has_faults_of(&self.found.original, &self.plan) {
                 self.found.incomparable.push(change);
-            } else if rises.first().is_some_and(|rise| rise.kind == HarmKind::NoRecovery) {
-                self.found.harmful.push((change, run, HarmKind::NoRecovery));
-            } else if reduced.is_empty() && rises.is_empty() {
-                self.found.without_effect.push(change);
+            } else if reduced.is_empty() || rises.iter().any(|it| it.kind == HarmKind::NoRecovery) {
+                self.dismiss(change, run);
             } else {
                 let other_seeds = Vec::new();
                 candidates.push(Candidate { change, plan, run, other_seeds, reduced, gain: None });
             }
         }
         // A small budget goes to those that may reduce the worst harm.
-        candidates.sort_by_key(|it| (it.reduced.is_empty(), it.reduced.first().copied()));
+        candidates.sort_by_key(|it| it.reduced[0]);
         self.candidates = candidates.into();
+    }
+
+    /// Keeps the figures of a change that is no help, unless they are about the original ones.
+    fn dismiss(&mut self, change: Change, run: Rerun) {
+        let rises = self.with_own_seed(&run, None).rises_in_first_pair();
+        let original = &self.found.original;
+        let mut pairs = figures(original).into_iter().zip(figures(&run));
+        if rises.is_empty()
+            && !pairs.any(|(old, new)| differ(old, new))
+            && hidden_gap(original, &run).is_none()
+        {
+            self.found.without_effect.push(change);
+        } else {
+            self.found.others.push((change, run, rises.first().map(|rise| rise.kind)));
+        }
     }
 
     fn with_own_seed<'a>(&'a self, run: &'a Rerun, gain: Option<HarmKind>) -> PairedRuns<'a> {
@@ -248,17 +261,15 @@ impl ChangeSearch {
     }
 
     fn conclude(&mut self, Candidate { change, run, other_seeds, gain, .. }: Candidate) {
-        let own = self.with_own_seed(&run, gain).rises_in_first_pair();
-        let occasion = Occasion::OtherSeeds;
-        let usual =
-            PairedRuns { before: &self.baseline, after: &other_seeds, gain, occasion }.drawbacks();
-        let Some(gain) = gain else {
-            match own.iter().find(|rise| usual.iter().any(|it| it.kind == rise.kind)) {
-                Some(rise) => self.found.harmful.push((change, run, rise.kind)),
-                None => self.found.without_effect.push(change),
-            }
-            return;
-        };
+        let Some(gain) = gain else { return self.dismiss(change, run) };
+        let own = self.with_own_seed(&run, Some(gain)).rises_in_first_pair();
+        let usual = PairedRuns {
+            before: &self.baseline,
+            after: &other_seeds,
+            gain: Some(gain),
+            occasion: Occasion::OtherSeeds,
+        }
+        .drawbacks();
         let mut drawbacks = [&own[..], &usual].concat();
         let increases = drawbacks.iter().map(|drawback| drawback.kind).min();
         drawbacks
@@ -276,6 +287,7 @@ fn is_gain(kind: HarmKind, original: &Rerun, changed: &Rerun) -> bool {
     if !is_reduced(before(kind), after(kind)) {
         return false;
     }
+    let has_more_downtime = is_reduced(after(HarmKind::Downtime), before(HarmKind::Downtime));
     match kind {
         // A client that cannot write during an outage is no longer stuck, but no better off.
         HarmKind::StuckClient => {
@@ -285,11 +297,11 @@ fn is_gain(kind: HarmKind, original: &Rerun, changed: &Rerun) -> bool {
                 return true;
             }
             let is_longest_gap = !is_reduced(old_gap, Amount::plain(before(kind).value));
-            let has_grown = is_reduced(new_gap, old_gap);
-            !has_grown && (!is_longest_gap || is_reduced(old_gap, new_gap))
+            let has_moved = is_reduced(new_gap, old_gap) || has_more_downtime;
+            is_reduced(old_gap, new_gap) || !is_longest_gap && !has_moved
         }
         // More outages of a few slots lower the mean number of slots, too.
-        HarmKind::Slots => !is_reduced(after(HarmKind::Downtime), before(HarmKind::Downtime)),
+        HarmKind::Slots => !has_more_downtime,
         _ => true,
     }
 }

@@ -4,9 +4,45 @@ use super::drawback::{Drawback, Occasion};
 use super::{Help, Hindsight};
 use crate::support::report::{counted, grouped};
 use engine::base::{Dur, tr};
+use engine::rerun::gain::is_reduced;
 use engine::rerun::{Amount, HarmKind, Rerun};
 
-/// Returns whether the outage, the lost writes and the longest gap of a run show this harm.
+const NOTABLE_GAP_CHANGE: Dur = Dur::secs(2);
+
+/// Returns the downtime, the lost writes and the longest gap.
+pub(crate) fn figures(run: &Rerun) -> [Amount; 3] {
+    let downtime = run.harm.amount(HarmKind::Downtime);
+    let is_open = downtime.is_open || run.harm.amount(HarmKind::StuckClient).is_open;
+    let gap = Amount { is_open, ..Amount::plain(run.longest_gap.unwrap_or_default().0) };
+    [downtime, run.harm.amount(HarmKind::LostWrites), gap]
+}
+
+pub(crate) fn differ(old: Amount, new: Amount) -> bool {
+    is_reduced(old, new) || is_reduced(new, old)
+}
+
+/// Names a client whose gap has changed, although the longest gap of all has not.
+pub(crate) fn hidden_gap(original: &Rerun, changed: &Rerun) -> Option<String> {
+    if original.gaps.len() < 2 || differ(figures(original)[2], figures(changed)[2]) {
+        return None;
+    }
+    original.gaps.iter().find_map(|(client, &old)| {
+        let new = *changed.gaps.get(client)?;
+        // The longest gap may be one that never ends, and runs give up at different times.
+        let is_longest = Some(old) == original.longest_gap && Some(new) == changed.longest_gap;
+        let has_changed = differ(Amount::plain(old.0), Amount::plain(new.0))
+            && old.0.abs_diff(new.0) >= NOTABLE_GAP_CHANGE.0;
+        let (old, new) = (old.readable(), new.readable());
+        (has_changed && !is_longest).then(|| {
+            tr!(
+                "Longest gap of {client}: {new}, not {old}",
+                "{client} 的最长中断：{new}（原为 {old}）"
+            )
+        })
+    })
+}
+
+/// Returns whether the [`figures`] of a run show this harm.
 pub(crate) fn has_figure(kind: HarmKind) -> bool {
     matches!(kind, HarmKind::LostWrites | HarmKind::Downtime | HarmKind::StuckClient)
 }
@@ -19,7 +55,7 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
     let new = amount_text(measured, after.amount(measured));
     match kind {
         HarmKind::NoRecovery if after.amount(measured).is_open => {
-            tr!("Writes never recover", "写入无法恢复")
+            tr!("Writes are still down at the end", "结束时写入仍未恢复")
         }
         HarmKind::NoRecovery if after.amount(kind).is_notable => {
             tr!(
@@ -27,16 +63,25 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
                 "剩下的从节点不够，WAIT 一直失败"
             )
         }
-        HarmKind::NoRecovery => tr!("Writes recover. Outage: {new}", "写入得以恢复，不可用 {new}"),
+        HarmKind::NoRecovery if !before.amount(measured).is_open => {
+            tr!("Enough replicas are left for WAIT", "剩下的从节点足够 WAIT 使用")
+        }
+        HarmKind::NoRecovery => {
+            tr!("Writes recover. Downtime: {new}", "写入得以恢复，累计不可用 {new}")
+        }
         HarmKind::LostData => {
             tr!("Older keys lost: {new}, not {old}", "丢失的旧键：{new}（原为 {old}）")
         }
         HarmKind::LostWrites => {
             tr!("Lost writes: {new}, not {old}", "丢失的写入：{new}（原为 {old}）")
         }
-        HarmKind::Downtime => tr!("Outage: {new}, not {old}", "不可用：{new}（原为 {old}）"),
+        HarmKind::Downtime => tr!("Downtime: {new}, not {old}", "累计不可用：{new}（原为 {old}）"),
         HarmKind::StuckClient => {
-            let (old, new) = (gap_text(original), gap_text(changed));
+            let [old, new] = [original, changed].map(|run| figures(run)[2]);
+            if !differ(old, new) {
+                return tr!("A client gets over a fault sooner", "有客户端从故障中恢复得更快");
+            }
+            let [old, new] = [old, new].map(|gap| amount_text(kind, gap));
             tr!("Longest gap: {new}, not {old}", "最长中断：{new}（原为 {old}）")
         }
         HarmKind::OutOfSync => tr!(
@@ -79,7 +124,7 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
             tr!("{lost}, not {old}", "丢失 {lost}（原为 {old}）")
         }
         HarmKind::Downtime | HarmKind::Slots => {
-            tr!("an outage of {new}, not {old}", "不可用 {new}（原为 {old}）")
+            tr!("{new} of downtime, not {old}", "累计不可用 {new}（原为 {old}）")
         }
         HarmKind::StuckClient => tr!("a client cannot write for {new}", "客户端 {new} 无法写入"),
         HarmKind::OutOfSync => tr!("a replica is out of sync for {new}", "从节点 {new} 不同步"),
@@ -94,25 +139,13 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
     let when = match occasion {
         Occasion::OwnSeed => tr!("in this run", "在这次运行中"),
         Occasion::OtherSeeds => tr!("with other seeds", "换用其他种子时"),
-        Occasion::OtherClients => tr!("with one more client", "多一个客户端时"),
+        Occasion::OtherClients => tr!("with additional clients", "有更多客户端时"),
         Occasion::Pause(time) => {
             tr!("if a master freezes for {}", "主节点卡顿 {} 时", time.readable())
         }
         Occasion::Drill(fault) => tr!("if {}", "{}时", fault.text),
     };
     tr!("Drawback {when}: {harm}.", "副作用：{when}，{harm}。")
-}
-
-pub(crate) fn gap_text(run: &Rerun) -> String {
-    match run.longest_gap {
-        Some(gap) if !run.harm.amount(HarmKind::StuckClient).is_open => gap.readable(),
-        _ => endless(),
-    }
-}
-
-/// Runs without an `end` give up at different times, so such figures would not compare.
-pub(crate) fn endless() -> String {
-    tr!("endless", "不恢复")
 }
 
 pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {

@@ -5,7 +5,9 @@ use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::json::DiagnosisJson;
 use crate::analysis::advice::standing::Standing;
+use crate::analysis::explain::outage::names;
 use crate::analysis::explain::summary::{Lost, Summary};
+use crate::slot::SLOTS;
 use crate::support::report::{Report, Tone, abbreviated_names, counted};
 use engine::base::tr;
 use engine::check::{Book, Outcome};
@@ -89,13 +91,30 @@ impl<'a> Ending<'a> {
     /// masters come first.
     pub fn append_verdict(&self, history: String) -> String {
         let Some(diagnosis) = &self.diagnosis else { return history };
-        let verdict = tr!("At the end, {}", "结束时，{}", diagnosis.verdict().to_lowercase());
+        let verdict = tr!("At the end, {}", "结束时，{}", self.verdict(diagnosis));
         if !self.is_alarming() {
             history
         } else if diagnosis.standing() == Standing::Split {
             tr!("{verdict} {history}", "{verdict}{history}")
         } else {
             tr!("{history} {verdict}", "{history}{verdict}")
+        }
+    }
+
+    /// Names the clients that cannot write, if others can.
+    fn verdict(&self, diagnosis: &Diagnosis) -> String {
+        let clients = &diagnosis.service.clients;
+        let is_partial = (1..self.world.plan.clients.len()).contains(&clients.len());
+        if diagnosis.standing() != Standing::Outage || !is_partial {
+            return diagnosis.verdict().to_lowercase();
+        }
+        let clients = names(self.world, clients);
+        match diagnosis.service.unserved.len() {
+            SLOTS => tr!("{clients} cannot write.", "{clients} 无法写入。"),
+            slots => {
+                let slots = counted(slots, "slot", "个槽");
+                tr!("{clients} cannot write to {slots}.", "{clients} 无法写入 {slots}。")
+            }
         }
     }
 
@@ -138,7 +157,8 @@ impl<'a> Ending<'a> {
         if (!has_cause || report.is_verbose())
             && let Some(stall) = diagnosis.stall_text(w, &self.directory)
         {
-            report.text(tr!("The failover is stuck: {stall}.", "故障转移卡住了：{stall}。"));
+            report
+                .text(tr!("Where the failover stands: {stall}.", "故障转移目前的进展：{stall}。"));
         }
         add_causes(report, &explained);
         report.blank();

@@ -22,10 +22,11 @@ pub(super) fn client_facts(w: &World) -> Vec<String> {
     }
     let mut facts = Vec::new();
     for (setback, clients) in by_setback {
+        let waits = if clients.len() == 1 { "waits" } else { "wait" };
         let clients = names(w, &clients);
         facts.push(match setback {
             Setback::Failed => tr!("writes from {clients} fail", "{clients} 的写入失败"),
-            Setback::Waited => tr!("writes from {clients} hang", "{clients} 的写入得不到回复"),
+            Setback::Waited => tr!("{clients} still {waits} for a reply", "{clients} 还在等待回复"),
             Setback::ReadOnly => {
                 tr!("writes from {clients} get READONLY", "{clients} 的写入收到 READONLY")
             }

@@ -13,7 +13,7 @@ use crate::support::report::{Cell, Column, Table, Tone, counted};
 use engine::base::{Lang, SimTime, tr};
 use engine::trace::Fact;
 use engine::world::World;
-use operations::{Operation, operations, takeover_moment};
+use operations::{Operation, operations};
 use routines::{routine_of, start_of_routine};
 
 /// The order in which moments get a place in a story that is too long.
@@ -160,8 +160,8 @@ fn failover_lines(summary: &Summary, main: Option<&Recap>) -> Vec<StoryLine> {
     for recap in summary.failovers.iter().chain(&summary.attempts) {
         if main.is_some_and(|main| std::ptr::eq(main, recap)) {
             lines.extend(main_failover_lines(recap));
-        } else if let Some(moment) = takeover_moment(recap) {
-            lines.push(StoryLine::of_moment(Rank::OtherFailover, moment));
+        } else if let Some((at, text)) = recap.milestones.promoted.zip(recap.replacement()) {
+            lines.push(StoryLine { rank: Rank::OtherFailover, at, text });
         }
     }
     lines
@@ -173,7 +173,7 @@ fn main_failover_lines(recap: &Recap) -> impl Iterator<Item = StoryLine> {
     effects.milestones.down_since = None;
     let moments = effects.key_moments();
     let promoted = recap.milestones.promoted;
-    let promotion = promoted.and_then(|at| moments.iter().rposition(|moment| moment.at <= at));
+    let promotion = promoted.and_then(|at| moments.iter().position(|moment| moment.at >= at));
     moments.into_iter().enumerate().map(move |(i, moment)| {
         StoryLine::of_moment(
             if Some(i) == promotion { Rank::Promotion } else { Rank::Detail },

@@ -132,17 +132,20 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
     if summary.failovers.len() > 1 {
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for recap in &summary.failovers {
-            let began = recap.milestones.outage_start();
             table.row([
-                began.map(|at| since_formed(w, at).readable()).unwrap_or_default(),
+                recap
+                    .milestones
+                    .promoted
+                    .map(|at| since_formed(w, at).readable())
+                    .unwrap_or_default(),
                 recap.sentence(),
             ]);
         }
         report.table(table);
         let new = slowest.successor.as_deref().unwrap_or_default();
         report.heading(tr!(
-            "The slowest, from {} to {new}:",
-            "最慢的一次，从 {} 到 {new}：",
+            "The failover from {} to {new}:",
+            "从 {} 到 {new} 的故障转移：",
             slowest.master
         ));
     } else if summary.clean_failover().is_none() && !slowest.milestones.is_planned() {

@@ -1,35 +1,35 @@
 //! The table of the changes that were tried on the run.
 
 use crate::analysis::hindsight::words::{amount_text, comparison, drawback_sentences};
-use crate::analysis::hindsight::words::{endless, gain_text, gap_text, has_figure};
+use crate::analysis::hindsight::words::{figures, gain_text, has_figure, hidden_gap};
 use crate::analysis::hindsight::{Change, Hindsight};
 use crate::support::files::shell_quote;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::tr;
-use engine::rerun::{Evidence, HarmKind, Rerun};
+use engine::rerun::gain::is_reduced;
+use engine::rerun::{Amount, Evidence, HarmKind, Rerun};
 
 const MAX_CHANGE_WIDTH: usize = 40;
 
 /// Adds at most `max_rows` changes that made a difference, and one line for all others.
-pub(super) fn add(report: &mut Report, hindsight: &Hindsight, outages: usize, max_rows: usize) {
-    let Hindsight { original, helps, harmful, .. } = hindsight;
+pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
+    let Hindsight { original, helps, others, .. } = hindsight;
     if hindsight.tried() == 0 && !report.is_verbose() {
         return;
     }
     let mut table = Table::new([
         Column::fixed(tr!("change (--set)", "改动（--set）")),
-        Column::right(if outages > 1 {
-            tr!("downtime", "累计不可用")
-        } else {
-            tr!("outage", "不可用")
-        }),
+        Column::right(tr!("downtime", "累计不可用")),
         Column::right(tr!("lost writes", "丢失写入")),
         Column::right(tr!("longest gap", "最长中断")),
     ]);
-    table.row(row(Cell::new(Tone::Dim, tr!("none", "无")), original));
+    table.row(row(Cell::new(Tone::Dim, tr!("none", "无")), original, original));
     for help in helps.iter().take(max_rows) {
-        add_change(&mut table, Tone::Accent, &help.change, &help.run);
-        if !has_column(help.gain, &[original, &help.run]) {
+        add_change(&mut table, Tone::Accent, &help.change, &help.run, original);
+        let has_same_gap = !is_reduced(figures(original)[2], figures(&help.run)[2]);
+        if !has_column(help.gain, &[original, &help.run])
+            || help.gain == HarmKind::StuckClient && has_same_gap
+        {
             table.note(tr!("{}.", "{}。", gain_text(hindsight, help)));
         }
         let most = if report.is_verbose() { usize::MAX } else { 1 };
@@ -37,16 +37,17 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, outages: usize, ma
             table.note(sentence);
         }
     }
-    if !harmful.is_empty() && max_rows > helps.len() {
-        table.row([Cell::new(Tone::Dim, tr!("Worse with this seed:", "用这个种子反而更糟："))]);
+    if !others.is_empty() && max_rows > helps.len() {
+        let caveat = tr!("Worse, or unconfirmed by other seeds:", "更糟，或未经其他种子证实：");
+        table.row([Cell::new(Tone::Dim, caveat)]);
     }
-    for (change, run, kind) in harmful.iter().take(max_rows.saturating_sub(helps.len())) {
-        add_change(&mut table, Tone::Plain, change, run);
-        if !has_column(*kind, &[run]) {
-            table.note(tr!("{}.", "{}。", comparison(*kind, original, run)));
+    for (change, run, rise) in others.iter().take(max_rows.saturating_sub(helps.len())) {
+        add_change(&mut table, Tone::Plain, change, run, original);
+        if let Some(kind) = rise.filter(|&kind| !has_column(kind, &[run])) {
+            table.note(tr!("{}.", "{}。", comparison(kind, original, run)));
         }
     }
-    let rows = helps.len() + harmful.len();
+    let rows = helps.len() + others.len();
     let hidden = rows.saturating_sub(max_rows);
     report.blank();
     if hidden == rows && !helps.is_empty() {
@@ -64,30 +65,38 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, outages: usize, ma
 }
 
 /// The settings that do not fit into the first cell follow below it.
-fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun) {
+fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun, original: &Rerun) {
     let mut settings = settings(change).into_iter().peekable();
     let mut cell = settings.next().unwrap_or_default();
     while let Some(next) = settings.next_if(|next| cell.len() + next.len() < MAX_CHANGE_WIDTH) {
         cell = format!("{cell} {next}");
     }
-    table.row(row(Cell::new(tone, cell), run));
+    table.row(row(Cell::new(tone, cell), run, original));
     let rest = Vec::from_iter(settings).join(" ");
     if !rest.is_empty() {
         table.note(tr!("This row also sets {rest}.", "这一行还设置了 {rest}。"));
     }
+    if let Some(gap) = hidden_gap(original, run) {
+        table.note(tr!("{gap}.", "{gap}。"));
+    }
 }
 
-fn row(change: Cell, run: &Rerun) -> [Cell; 4] {
-    let harm = &run.harm;
-    let downtime = harm.amount(HarmKind::Downtime);
-    let outage =
-        if downtime.is_open { endless() } else { amount_text(HarmKind::Downtime, downtime) };
-    if matches!(harm.evidence(HarmKind::LostWrites), Evidence::NotMeasured(_)) {
-        return [change, outage.into(), Cell::default(), Cell::default()];
+fn row(change: Cell, run: &Rerun, original: &Rerun) -> [Cell; 4] {
+    let [downtime, lost, gap] = figures(run);
+    let [old_downtime, _, old_gap] = figures(original);
+    // Runs give up at different times, so two figures that are still growing would not compare.
+    let time = |new: Amount, old: Amount| {
+        if new.is_open && old.is_open {
+            Cell::from(tr!("ongoing", "未恢复"))
+        } else {
+            amount_text(HarmKind::Downtime, new).into()
+        }
+    };
+    let downtime = time(downtime, old_downtime);
+    if matches!(run.harm.evidence(HarmKind::LostWrites), Evidence::NotMeasured(_)) {
+        return [change, downtime, Cell::default(), Cell::default()];
     }
-    let lost = amount_text(HarmKind::LostWrites, harm.amount(HarmKind::LostWrites));
-    let gap = if downtime.is_open { endless() } else { gap_text(run) };
-    [change, outage.into(), lost.into(), gap.into()]
+    [change, downtime, amount_text(HarmKind::LostWrites, lost).into(), time(gap, old_gap)]
 }
 
 /// Returns whether the figures of these runs show a difference in this harm.
@@ -102,7 +111,7 @@ fn add_other_changes(report: &mut Report, hindsight: &Hindsight, hidden_rows: us
     let Hindsight { without_effect, incomparable, untried, .. } = hindsight;
     if report.is_verbose() {
         let lists = [
-            (tr!("No clear effect", "没有明显效果"), without_effect),
+            (tr!("About the same figures", "数字相差不大"), without_effect),
             (tr!("Not comparable, because the faults differ", "故障不同，无法比较"), incomparable),
             (tr!("Not tried", "没有试"), untried),
         ];
@@ -113,23 +122,23 @@ fn add_other_changes(report: &mut Report, hindsight: &Hindsight, hidden_rows: us
         }
         return;
     }
-    let changes = counted(without_effect.len(), "other change", "项改动");
-    if hindsight.helps.is_empty() && hidden_rows == hindsight.harmful.len() {
+    let same = counted(without_effect.len(), "change", "项改动");
+    let rows = counted(hidden_rows, "more row", "行");
+    if hindsight.helps.is_empty() && hidden_rows == hindsight.others.len() {
         let tried = counted(hindsight.tried(), "change", "项改动");
         report.text(tr!(
-            "Of {tried} tried on this run, none clearly helped. -v lists them.",
-            "对这次运行试了 {tried}，没有一项明显有用。-v 会列出它们。"
+            "Reruns with {tried} confirmed no gain. -v lists them.",
+            "重跑时试了 {tried}，没有一项被证实有效。-v 会列出它们。"
         ));
     } else if hidden_rows > 0 {
-        let rows = counted(hidden_rows, "more row", "行");
         report.item(tr!(
-            "-v has {rows}, and {changes} with no clear effect.",
-            "-v 另有 {rows}，以及 {changes}没有明显效果。"
+            "-v has {rows}, and {same} that left these figures about the same.",
+            "-v 另有 {rows}，以及数字相差不大的 {same}。"
         ));
     } else if !without_effect.is_empty() {
         report.item(tr!(
-            "{changes} had no clear effect: -v lists them.",
-            "另有 {changes}没有明显效果，见 -v。"
+            "{same} left these figures about the same: -v lists them.",
+            "另有 {same}的数字相差不大，见 -v。"
         ));
     }
 }

@@ -25,7 +25,8 @@ pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
         return story;
     }
     // The phases explain only the outage, so they give way to a worse harm.
-    if summary.lost_writes() > 0 && story.height() + ROOM_FOR_RERUNS > MAX_LINES {
+    let room = if summary.lost_writes() > 0 { ROOM_FOR_RERUNS } else { LEAST_ROOM };
+    if story.height() + room > MAX_LINES {
         story = lay_out_story(run, summary, StorySize::WithoutPhases);
     }
     if story.height() + LEAST_ROOM > MAX_LINES {
@@ -59,16 +60,17 @@ pub(super) fn with_findings(
     story: &Report,
 ) -> Report {
     let hindsight = found.reruns.as_ref().and_then(|reruns| reruns.hindsight.as_ref());
-    let mut max_rows = hindsight.map_or(0, |it| it.helps.len() + it.harmful.len());
+    let mut max_rows = hindsight.map_or(0, |it| it.helps.len() + it.others.len());
     let mut plan = PlanSize::Steps;
     loop {
         let mut report = story.clone();
         if let Some(reruns) = &found.reruns {
             reruns.add_readiness(&mut report, run.world);
             report.blank();
-            reruns.add_causes(&mut report, run.world, if plan == PlanSize::Steps { 2 } else { 1 });
+            let most = if plan == PlanSize::Steps { 2 } else { 1 };
+            reruns.add_causes(&mut report, run.world, &summary.account, most);
             if let Some(hindsight) = hindsight {
-                helps::add(&mut report, hindsight, summary.account.outages.len(), max_rows);
+                helps::add(&mut report, hindsight, max_rows);
             }
             reruns.add_left_out(&mut report, args.budget);
         }

@@ -12,6 +12,7 @@ use crate::support::report::{Column, Report, Table, abbreviated_names, counted};
 use engine::base::{Dur, listed, tr};
 use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, HarmKind};
+use engine::service::Account;
 use engine::world::World;
 
 pub(super) struct Reruns {
@@ -42,23 +43,31 @@ impl Reruns {
     }
 
     /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
-    pub fn add_causes(&self, report: &mut Report, w: &World, most: usize) {
+    pub fn add_causes(&self, report: &mut Report, w: &World, account: &Account, most: usize) {
         let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
-        let mut groups: Vec<(String, Vec<String>)> = Vec::new();
-        for (&kind, faults) in &causes.0 {
-            if kind == HarmKind::Downtime && causes.0.contains_key(&HarmKind::NoRecovery) {
+        let mut groups: Vec<((String, bool), Vec<String>)> = Vec::new();
+        for (&kind, culprits) in causes {
+            let is_lasting =
+                account.open_outage().is_some() && causes.contains_key(&HarmKind::NoRecovery);
+            if kind == HarmKind::Downtime && is_lasting {
                 continue;
             }
-            let faults = describe_faults(w, &Vec::from_iter(faults));
-            match groups.iter_mut().find(|(known, _)| *known == faults) {
-                Some((_, harms)) => harms.push(harm_noun(kind)),
-                None => groups.push((faults, vec![harm_noun(kind)])),
+            let cause =
+                (describe_faults(w, &Vec::from_iter(&culprits.faults)), culprits.has_rivals);
+            let harm = harm_noun(kind, account);
+            match groups.iter_mut().find(|(known, _)| *known == cause) {
+                Some((_, harms)) => harms.push(harm),
+                None => groups.push((cause, vec![harm])),
             }
         }
         let most = if report.is_verbose() { groups.len() } else { most };
-        for (faults, harms) in groups.iter().take(most) {
+        for ((faults, has_rivals), harms) in groups.iter().take(most) {
             let harms = listed(harms);
-            report.text(tr!("Main cause of {harms}: {faults}.", "{harms}的主要原因：{faults}。"));
+            report.text(if *has_rivals {
+                tr!("One of several causes of {harms}: {faults}.", "{harms}的原因之一：{faults}。")
+            } else {
+                tr!("Main cause of {harms}: {faults}.", "{harms}的主要原因：{faults}。")
+            });
         }
     }
 
@@ -109,9 +118,15 @@ impl Reruns {
                 ));
             }
             Readiness::LosesData { .. } => report.text(tr!(
-                "If {who} died now, its successor would lack data.",
-                "如果 {who} 现在宕机，接替者会缺少数据。"
+                "If {who} died now, its successor would lack the latest writes.",
+                "如果 {who} 现在宕机，接替者会缺少最近的写入。"
             )),
+            Readiness::NoRecovery if w.apps().any(|app| app.spec().wait.is_some()) => {
+                report.text(tr!(
+                    "If {who} died now, writes would keep failing, at least those with WAIT.",
+                    "如果 {who} 现在宕机，至少带 WAIT 的写入会一直失败。"
+                ));
+            }
             Readiness::NoRecovery => report.text(tr!(
                 "If {who} died now, writes would not come back.",
                 "如果 {who} 现在宕机，写入将无法恢复。"
@@ -155,13 +170,17 @@ impl Reruns {
     }
 }
 
-fn harm_noun(kind: HarmKind) -> String {
+fn harm_noun(kind: HarmKind, account: &Account) -> String {
     match kind {
+        HarmKind::NoRecovery if account.open_outage().is_none() => {
+            tr!("the failing WAIT", "WAIT 一直失败")
+        }
         HarmKind::NoRecovery => tr!("the lasting outage", "无法恢复"),
         HarmKind::LostData => tr!("the lost data", "数据丢失"),
         HarmKind::LostWrites => tr!("the lost writes", "写入丢失"),
         HarmKind::StuckClient => tr!("the stuck client", "客户端卡住"),
         HarmKind::OutOfSync => tr!("the time out of sync", "同步中断"),
+        _ if account.outages.len() > 1 => tr!("the total downtime", "累计不可用时间"),
         _ => tr!("the outage", "不可用"),
     }
 }

@@ -70,7 +70,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     let world = &outcome.world;
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
-    let writes = Writes::of(outcome);
+    let writes = Writes::of(outcome, &summary);
     let experience = Experience::of(world);
     let run =
         RunReport { scenario, outcome, world, arguments, summary, ending, writes, experience };
@@ -91,7 +91,8 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
 /// Says in a few sentences what happened.
 pub(super) fn verdict(outcome: &Outcome) -> String {
     let ending = Ending::of_run(outcome);
-    join_verdict(&outcome.world, &ending, &ending.summary(), &Writes::of(outcome))
+    let summary = ending.summary();
+    join_verdict(&outcome.world, &ending, &summary, &Writes::of(outcome, &summary))
 }
 
 fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writes) -> String {
@@ -188,7 +189,7 @@ impl RunReport<'_> {
         ));
         checks::add_result(&mut report, self.outcome, self.writes.has_losses());
         if self.can_rehearse() {
-            report.aside(tr!("A repair plan:", "演练过的恢复方案："));
+            report.aside(tr!("Causes and repairs:", "原因与修复："));
             report.command(format!("slotscope explain {}", self.arguments));
         }
         report
@@ -305,7 +306,7 @@ impl RunReport<'_> {
     fn add_next_command(&self, report: &mut Report) {
         let (lead, command) = match self.next_command() {
             NextCommand::Plan => (
-                tr!("All events: -v. A repair plan: ", "全部事件：-v。演练过的恢复方案："),
+                tr!("All events: -v. Causes and repairs: ", "全部事件：-v。原因与修复："),
                 "explain",
             ),
             NextCommand::Watch => {

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use crate::analysis::explain::summary::Summary;
 use crate::support::report::{Column, Report, Table, counted, grouped};
 use engine::base::{Dur, Localized, localized, tr};
 use engine::check::recovery::{Recovery, recovery};
@@ -102,10 +103,12 @@ pub(super) struct Writes {
     all: CommandFates,
     clients: Vec<ClientWrites>,
     has_lost_commands: bool,
+    /// Otherwise the gaps only show how often the clients write.
+    has_trouble: bool,
 }
 
 impl Writes {
-    pub fn of(outcome: &Outcome) -> Writes {
+    pub fn of(outcome: &Outcome, summary: &Summary) -> Writes {
         let w = &outcome.world;
         let all = CommandFates::of(outcome, None);
         let mut clients = Vec::new();
@@ -117,7 +120,10 @@ impl Writes {
             }
         }
         let has_lost_commands = !outcome.book.lost_commands(w).is_empty();
-        Writes { all, clients, has_lost_commands }
+        let has_trouble = !summary.account.outages.is_empty()
+            || !summary.stuck.is_empty()
+            || all.ledger.refused + all.ledger.unknown + all.dropped > 0;
+        Writes { all, clients, has_lost_commands, has_trouble }
     }
 
     pub fn has_losses(&self) -> bool {
@@ -156,11 +162,12 @@ impl Writes {
         let counts = self.shown_columns(report);
         let mut columns = vec![Column::left(tr!("client", "客户端"))];
         columns.extend(counts.iter().map(|column| Column::right(column.title.to_string())));
-        columns.push(Column::right(tr!("longest gap", "最长中断")));
+        let has_gaps = self.has_trouble || report.is_verbose();
+        columns.extend(has_gaps.then(|| Column::right(tr!("longest gap", "最长中断"))));
         let mut table = Table::new(columns);
         for client in clients {
             let mut row = count_cells(&client.name, &client.commands, &counts);
-            row.push(client.gap_text());
+            row.extend(has_gaps.then(|| client.gap_text()));
             table.row(row);
         }
         if is_capped || (report.is_verbose() && self.clients.len() > 1) {

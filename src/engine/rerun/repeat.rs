@@ -1,5 +1,6 @@
 //! Repeats a run from its start, with another plan or seed.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::budget::Spent;
@@ -39,6 +40,8 @@ pub struct Rerun {
     pub harm: Harm,
     /// The longest time for which a client had no successful write. `None` if none ever had one.
     pub longest_gap: Option<Dur>,
+    /// The same for each client that had one, by its name.
+    pub gaps: BTreeMap<String, Dur>,
     /// In chronological order.
     faults: Vec<MetFault>,
     /// The number of processes that ended with an error, and of commands that were refused.
@@ -75,7 +78,9 @@ impl Rerun {
         };
         let errors = w.trace.events.iter().filter(is_error).count();
         let longest_gap = longest_gap(w);
-        Rerun { harm: Harm::of(w, &outcome.book, length), longest_gap, faults, errors }
+        let named = |(host, gap): (_, Option<Dur>)| Some((w.names.host_name(host).into(), gap?));
+        let gaps = ledger::longest_gaps(w).filter_map(named).collect();
+        Rerun { harm: Harm::of(w, &outcome.book, length), longest_gap, gaps, faults, errors }
     }
 
     /// Returns whether this run has met the faults that `original` met with `plan`. A change may

@@ -21,6 +21,7 @@ transcripts![
     nothing_to_save,
     other_version,
     outages,
+    own_times,
     partitions,
     rerun_reports,
     sentinel_failovers,

@@ -123,7 +123,7 @@ impl FinishedRun {
             let Some(before) = self.earlier_counts.get(&client) else { continue };
             let has_tried = now.sent > before.sent + pending(&now) || pending(before) > 0;
             if has_tried && now.acked == before.acked {
-                add(&[client], "writes from|WAIT of");
+                add(&[client], "writes from|WAIT of|for a reply");
             }
         }
         flaws
@@ -134,7 +134,7 @@ impl FinishedRun {
         let start = text.rfind("at the end: ").or(text.rfind("At the end, ")).unwrap_or(0);
         let clauses =
             Vec::from_iter(text[start..].split(". ").take(1).flat_map(|it| it.split(';')));
-        let is_outage = text.contains("At the end, clients cannot write");
+        let is_outage = text.contains(" cannot write.") || text.contains(" cannot write to ");
         let mut omissions = Vec::new();
         for Flaw { hosts, phrases } in self.flaws() {
             let is_told = clauses.iter().any(|clause| {

@@ -49,7 +49,8 @@ fn rows_in(report: &str) -> Vec<Row> {
             event = rest;
         }
         let (text, time) = event.split_last().expect("an event");
-        rows.last_mut().expect("a row").events.push((time.concat(), text.to_string()));
+        let time = text.split_once(" at ").map_or(time.concat(), |(_, time)| time.into());
+        rows.last_mut().expect("a row").events.push((time, text.to_string()));
     }
     rows
 }
@@ -117,10 +118,11 @@ impl LossJudge {
         let copy_on = copy.and_then(|(_, text)| self.node_in(text));
         for (time, text) in row.events.iter().filter(|(time, _)| !time.is_empty()) {
             let fits = |at: SimTime| {
-                if text.contains("had already replaced") {
+                if text.contains(" replaced ") {
                     return covers_row(&|ack| ack.at >= at);
                 }
-                let Some(new) = self.node_in(text).filter(|_| text.contains("took over")) else {
+                let is_takeover = text.contains("took over") || text.contains("switched to");
+                let Some(new) = self.node_in(text).filter(|_| is_takeover) else {
                     return true;
                 };
                 let mut then = World::new(self.world.plan.clone(), self.world.seed, Level::Notice);

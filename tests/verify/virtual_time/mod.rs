@@ -210,7 +210,7 @@ fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
     let file = "tests/fixtures/exact/incidents/frozen-master.toml";
     let run = output(&mut program(["run", file, "--server", &server.path]));
     assert_eq!(run.code, Some(0), "{}", run.text());
-    run.has(&["n4 had already replaced n1"]);
+    run.has(&["n4 replaced n1 at"]);
 }
 
 #[test]

@@ -347,8 +347,8 @@ fn describe_false_alarm(alarm: &FalseAlarm, name: &str, by: &str) -> String {
             ago.rounded()
         ),
         None => tr!(
-            "{name} was running, but {by} had no valid reply from it for {}.",
-            "{name} 在运行，但 {by} 有 {} 没有得到它的有效回复。",
+            "When {by} suspected it, {name} was running, but had given no valid reply for {}.",
+            "{by} 怀疑 {name} 时，它在运行，但已有 {} 没有给出有效回复。",
             silent.rounded()
         ),
     }];

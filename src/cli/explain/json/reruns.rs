@@ -116,7 +116,7 @@ impl RerunsJson<'_> {
 
 impl HarmCausesJson<'_> {
     fn of<'a>(w: &'a World, causes: &Causes, kind: HarmKind) -> Option<HarmCausesJson<'a>> {
-        let faults = FaultJson::all(w, causes.0.get(&kind)?);
+        let faults = FaultJson::all(w, &causes.get(&kind)?.faults);
         Some(HarmCausesJson { harm: field_name(kind)?, faults })
     }
 }

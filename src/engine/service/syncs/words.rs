@@ -28,8 +28,8 @@ impl SyncCause {
                 "主节点无法判断从节点缺了哪些数据",
             ),
             SyncCause::Backlog => localized(
-                "the replica had missed more than `repl-backlog-size` holds",
-                "从节点落下的数据超过了 `repl-backlog-size`",
+                "the master's backlog did not hold all that the replica had missed",
+                "主节点的积压缓冲区里没有从节点落下的全部数据",
             ),
             SyncCause::OutputBuffer => localized(
                 "`client-output-buffer-limit` ended the one before",

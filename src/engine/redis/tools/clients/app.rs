@@ -22,6 +22,9 @@ use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Message, Timer};
 use crate::slot::key_slot;
 
+/// After this time, a failure no longer explains why other writes are overdue.
+const OUTDATED_FAILURE: Dur = Dur::secs(5);
+
 /// The nodes that reads are sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadFrom {
@@ -234,8 +237,14 @@ impl App {
         if !self.running {
             return None;
         }
-        let overdue = self.overdue_writes(now).next().map(|_| Setback::Waited);
-        self.history.outages.current_failure().or(overdue)
+        let is_overdue = self.overdue_writes(now).next().is_some();
+        match self.history.outages.current_failure() {
+            Some((at, _)) if is_overdue && now.since(at) > OUTDATED_FAILURE => {
+                Some(Setback::Waited)
+            }
+            Some((_, setback)) => Some(setback),
+            None => is_overdue.then_some(Setback::Waited),
+        }
     }
 
     /// Returns whether new writes are dropped, because reads that hang have taken all the room.

@@ -128,11 +128,11 @@ impl Outages {
         &mut self.groups[group]
     }
 
-    /// Returns why the latest write to some group has failed, if one has.
-    pub fn current_failure(&self) -> Option<Setback> {
+    /// Returns when and why the latest write to some group has failed, if one has.
+    pub fn current_failure(&self) -> Option<(NodeTime, Setback)> {
         let failing = self.groups.iter().filter(|outage| outage.ok == Some(false));
         let latest = failing.max_by_key(|outage| outage.last_setback_at)?;
-        Some(latest.last_setback.unwrap_or(Setback::Failed))
+        Some((latest.last_setback_at, latest.last_setback.unwrap_or(Setback::Failed)))
     }
 
     /// Returns the longest struggle of any group. `waiting` has the group and the start of each
@@ -145,8 +145,7 @@ impl Outages {
         let mut outages = self.groups.clone();
         for (group, began) in waiting {
             if let Some(outage) = outages.get_mut(usize::from(group)) {
-                let setback = outage.struggle.map_or(Setback::Waited, |known| known.setback);
-                outage.note_setback(setback, began, now);
+                outage.note_setback(Setback::Waited, began, now);
             }
         }
         let both =
