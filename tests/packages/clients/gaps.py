@@ -96,6 +96,7 @@ def measure(program, fault, folder):
     clients = [CLIENT.format(library=name, copy=i) for name in LIBRARIES for i in range(COPIES)]
     scenario = folder / "cluster.toml"
     scenario.write_text(CLUSTER + "".join(clients))
+    session = folder / f"{fault}.toml"
     port = str(free_ports(6))
     words = [program, "serve", scenario, "--set", f"cluster.base-port={port}", "--control", "0"]
     started = [subprocess.Popen(words, stdout=subprocess.PIPE, text=True)]
@@ -107,13 +108,13 @@ def measure(program, fault, folder):
             assert writer.stdout.readline() == "ready\n"
         control.execute_command(fault, "n1")
         time.sleep(WATCHED_S)
-        control.execute_command("save", str(folder / "session.toml"))
+        control.execute_command("save", str(session))
         real = {name: json.loads(writer.communicate("\n")[0]) for name, writer in writers.items()}
     finally:
         for process in started:
             process.terminate()
             process.wait()
-    words = [program, "run", folder / "session.toml", "--format", "json"]
+    words = [program, "run", session, "--format", "json"]
     report = json.loads(subprocess.run(words, stdout=subprocess.PIPE, check=False).stdout)
     counts = report["writes"]["clients"]
     simulated = {
