@@ -11,8 +11,10 @@ const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠
 
 /// Returns UTF-8.
 pub fn escape(key: &[u8]) -> Cow<'_, [u8]> {
-    let is_plain = |byte: &u8| byte.is_ascii_graphic() && !matches!(byte, b'\\' | b';');
-    if key.iter().all(is_plain) && !matches!(key, [b'=' | b'+' | b'-' | b'@', ..]) {
+    if key.iter().all(u8::is_ascii_graphic)
+        && memchr::memchr2(b'\\', b';', key).is_none()
+        && key.first().is_none_or(|&first| !FORMULA_STARTS.contains(&first.into()))
+    {
         return key.into();
     }
     escaped_text(key).into_bytes().into()

@@ -152,7 +152,7 @@ pub fn write_row(
     table.write_record(cells).map_err(io_error)
 }
 
-pub fn io_error(error: csv::Error) -> io::Error {
+fn io_error(error: csv::Error) -> io::Error {
     match error.into_kind() {
         csv::ErrorKind::Io(error) => error,
         other => io::Error::other(format!("{other:?}")),
