@@ -106,6 +106,15 @@ fn describe_fault_of(w: &World, fault: &Entry, node: &str) -> String {
             tr!("the clock jump of {node} at {at}", "{node} 的时钟在 {at} 时跳变")
         }
         FaultKind::FileChange => tr!("the change of a file at {at}", "{at} 时对文件的改动"),
+        FaultKind::Command
+            if let Action::RedisCli { words, .. } = &*fault.action
+                && let Some(name) = words.iter().skip_while(|word| *word != "--cluster").nth(1) =>
+        {
+            tr!(
+                "`redis-cli --cluster {name}` at {at}",
+                "{at} 时运行的 `redis-cli --cluster {name}`"
+            )
+        }
         FaultKind::Command if node.is_empty() => {
             tr!("redis-cli at {at}", "{at} 时运行的 redis-cli")
         }

@@ -131,7 +131,7 @@ fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
         Reason::Resigned => tr!("{masters} stopped being the master", "{masters} 不再是主节点"),
         Reason::Paused => tr!("{masters} paused writes", "{masters} 暂停了写入"),
         Reason::BrokenMigration => tr!(
-            "{masters} sent new keys to a node that did not take them",
+            "{masters} redirected new keys (ASK) to a node that refused them",
             "{masters} 把新的键转给了不接收它们的节点"
         ),
         Reason::Refuses(refusal) => describe_refusal(refusal, &masters, was),

@@ -35,7 +35,7 @@ pub(crate) fn hidden_gap(original: &Rerun, changed: &Rerun) -> Option<String> {
         let (old, new) = (old.readable(), new.readable());
         (has_changed && !is_longest).then(|| {
             tr!(
-                "Longest gap of {client}: {new}, not {old}",
+                "The longest gap of \"{client}\" is {new} instead of {old}",
                 "{client} 的最长中断：{new}（原为 {old}）"
             )
         })
@@ -139,7 +139,7 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
     let when = match occasion {
         Occasion::OwnSeed => tr!("in this run", "在这次运行中"),
         Occasion::OtherSeeds => tr!("with other seeds", "换用其他种子时"),
-        Occasion::OtherClients => tr!("with additional clients", "有更多客户端时"),
+        Occasion::OtherClients => tr!("if other clients write too", "还有其他客户端写入时"),
         Occasion::Pause(time) => {
             tr!("if a master freezes for {}", "主节点卡顿 {} 时", time.readable())
         }

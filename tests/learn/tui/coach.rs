@@ -33,7 +33,7 @@ fn replays_the_faults_with_a_change_and_returns() {
     user.sees("if a master freezes").press(KeyCode::Enter);
     user.sees("Your run ─").sees("With cluster-node-timeout=1600ms ─").sees("So far");
     user.sees_no("original run").until("With the change: n1 is down");
-    user.type_in("2").sees("Replay with cluster-node-timeout=1600ms. Outage: ");
+    user.type_in("2").sees("Replay with cluster-node-timeout=1600ms. Downtime: ");
     // The user's own run had no new master before 7 s.
     user.enter("go 5").sees("copy of n2").sees("● n4");
     user.ctrl('r').sees("✓ 1 cluster-node-timeout").sees("Your own run").press(KeyCode::Esc);

@@ -14,25 +14,31 @@ const ID_LEN: usize = 40;
 const SYNONYMS: [(&[u8], &[u8]); 3] =
     [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
 
-/// Each letter in lower case. The initial of a synonym counts as that of its word.
+/// What each byte of a pattern matches: a letter in lower case, and `None` for a placeholder. The
+/// initial of a synonym counts as that of its word.
 const INITIALS: [Option<NonZeroU8>; 256] = {
     let mut all = [None; 256];
-    let mut letter = b'a';
-    while letter <= b'z' {
-        let mut initial = letter;
+    let mut byte: u8 = 1;
+    while byte.is_ascii() {
+        let mut initial = byte.to_ascii_lowercase();
         let mut i = 0;
         while i < SYNONYMS.len() {
-            if SYNONYMS[i].1[0] == letter {
+            if SYNONYMS[i].1[0] == initial {
                 initial = SYNONYMS[i].0[0];
             }
             i += 1;
         }
-        all[letter as usize] = NonZeroU8::new(initial);
-        all[letter.to_ascii_uppercase() as usize] = NonZeroU8::new(initial);
-        letter += 1;
+        if !is_placeholder(byte) {
+            all[byte as usize] = NonZeroU8::new(initial);
+        }
+        byte += 1;
     }
     all
 };
+
+const fn is_placeholder(byte: u8) -> bool {
+    matches!(byte, b'$' | b'%' | b'@' | b'~')
+}
 
 fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
     loop {
@@ -80,7 +86,7 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
 
 fn is_same_literal(of_phrase: &u8, of_text: &u8) -> bool {
     if of_phrase == of_text {
-        !matches!(of_phrase, b'$' | b'%' | b'@' | b'~')
+        !is_placeholder(*of_phrase)
     } else {
         of_phrase.eq_ignore_ascii_case(of_text)
     }
@@ -115,7 +121,7 @@ pub fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
     if may_match(phrase.as_bytes(), text.as_bytes()) { all_captures(phrase, text) } else { None }
 }
 
-/// Rules out most patterns by their first letter.
+/// Rules out most patterns by their first byte.
 #[inline(always)]
 fn may_match(phrase: &[u8], text: &[u8]) -> bool {
     let ([own, ..], [letter, ..]) = (phrase, text) else { return true };
@@ -130,9 +136,6 @@ fn all_captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
 
 /// Returns the word with which the pattern begins, and its synonym, if the text begins with that.
 fn synonym(phrase: &[u8], text: &[u8]) -> Option<(&'static [u8], &'static [u8])> {
-    if !may_match(phrase, text) {
-        return None;
-    }
     let is_used = |(word, synonym): &(&[u8], &[u8])| {
         starts_with_word(phrase, word) && starts_with_word(text, synonym)
     };

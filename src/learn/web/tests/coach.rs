@@ -93,7 +93,7 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     let branch = session.branch();
     let outage = branch.accounts().totals(branch.current_timeline()).longest_outage();
     let outage = outage.expect("an outage").length().readable();
-    let promise = format!("`down-after-milliseconds=1600ms`. Outage: {outage}, not 6.");
+    let promise = format!("`down-after-milliseconds=1600ms`. Downtime: {outage}, not 6.");
     assert!(caption.contains(&promise), "{caption}");
 
     assert_eq!(enter(&mut session, t, "review back")["own"]["actions"], own["actions"]);

@@ -31,7 +31,12 @@ const HARMS: [Harm; 4] = [
     },
     Harm { field: "lost_keys", metrics: &["n_keys_lost"], margin: 0.0, words: "data is lost" },
     Harm { field: "lost_writes", metrics: &["n_writes_lost"], margin: 2.0, words: "lost write" },
-    Harm { field: "downtime_ms", metrics: &["total_downtime"], margin: 500.0, words: "an outage" },
+    Harm {
+        field: "downtime_ms",
+        metrics: &["total_downtime"],
+        margin: 500.0,
+        words: "of downtime",
+    },
 ];
 
 impl Harm {
