@@ -50,12 +50,11 @@ pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option
     for kind in harm.kinds().filter(|&kind| kind <= HarmKind::OutOfSync) {
         let suspects = suspects(w, kind);
         let amount = |costs: &Costs| {
-            // Without a repair, the servers stay down. That frees no client.
+            // A client is no better off if the servers stay down.
             let downtime = costs.harm.amount(HarmKind::Downtime);
             let is_hidden = kind == HarmKind::StuckClient
                 && downtime.is_open
-                && downtime.value * 2 >= harm.amount(kind).value
-                && !harm.amount(HarmKind::Downtime).is_open;
+                && downtime.value * 2 >= harm.amount(kind).value;
             if is_hidden { harm.amount(kind) } else { costs.harm.amount(kind) }
         };
         let mut steps = search.needed_alone(&suspects, &amount)?;
