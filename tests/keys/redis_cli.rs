@@ -1,14 +1,11 @@
 //! The reports of redis-cli and its replies to SCAN give exactly the keys that they name.
 
 use std::fs;
-use std::process::{Command, Stdio};
 
 use serde_json::Value;
 use slotscope::slot::key_slot;
 
 use super::{errors, with_input};
-use crate::verify::dumps::Server;
-use crate::verify::virtual_time::server_of;
 
 /// Has a folder for each series. Files ending in `.tty` were captured from a terminal.
 const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/slot/cli");
@@ -139,9 +136,13 @@ fn the_replies_to_ping_and_dbsize_are_refused() {
     }
 }
 
+#[cfg(has_preload)]
 #[test]
 #[ignore = "needs real servers: .ci/run servers"]
 fn reads_what_the_real_programs_print() {
+    use crate::verify::{dumps::Server, virtual_time::server_of};
+    use std::process::{Command, Stdio};
+
     for series in SERIES {
         let server = Server::start(series);
         let path = server_of(series).path;

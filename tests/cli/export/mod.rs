@@ -1,5 +1,6 @@
 //! `slotscope export`.
 
+#[cfg_attr(not(has_preload), path = "../../support/needs_linux.rs")]
 mod deploy;
 mod long;
 

@@ -12,6 +12,7 @@ mod files;
 mod key_lists;
 mod lines;
 mod live;
+#[cfg_attr(not(has_preload), path = "../../support/needs_linux.rs")]
 mod permissions;
 mod persist;
 mod proxy;
