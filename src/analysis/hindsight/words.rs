@@ -26,20 +26,22 @@ pub(crate) fn hidden_gap(original: &Rerun, changed: &Rerun) -> Option<String> {
     if original.gaps.len() < 2 || differ(figures(original)[2], figures(changed)[2]) {
         return None;
     }
-    original.gaps.iter().find_map(|(client, &old)| {
-        let new = *changed.gaps.get(client)?;
+    for (client, &old) in &original.gaps {
+        let Some(&new) = changed.gaps.get(client) else { continue };
         // The longest gap may be one that never ends, and runs give up at different times.
         let is_longest = Some(old) == original.longest_gap && Some(new) == changed.longest_gap;
         let has_changed = differ(Amount::plain(old.0), Amount::plain(new.0))
             && old.0.abs_diff(new.0) >= NOTABLE_GAP_CHANGE.0;
-        let (old, new) = (old.readable(), new.readable());
-        (has_changed && !is_longest).then(|| {
-            tr!(
+        if has_changed && !is_longest {
+            let old = old.readable();
+            let new = new.readable();
+            return Some(tr!(
                 "The longest gap of \"{client}\" is {new} instead of {old}",
                 "{client} 的最长中断：{new}（原为 {old}）"
-            )
-        })
-    })
+            ));
+        }
+    }
+    None
 }
 
 /// Returns whether the [`figures`] of a run show this harm.

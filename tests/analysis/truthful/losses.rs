@@ -121,10 +121,10 @@ impl LossJudge {
                 if text.contains(" replaced ") {
                     return covers_row(&|ack| ack.at >= at);
                 }
-                let is_takeover = text.contains("took over") || text.contains("switched to");
-                let Some(new) = self.node_in(text).filter(|_| is_takeover) else {
+                if !text.contains("took over") && !text.contains("switched to") {
                     return true;
-                };
+                }
+                let Some(new) = self.node_in(text) else { return true };
                 let mut then = World::new(self.world.plan.clone(), self.world.seed, Level::Notice);
                 then.run_until(at);
                 covers_row(&|ack| {
