@@ -12,7 +12,8 @@ const NOTABLE_GAP_CHANGE: Dur = Dur::secs(2);
 /// Returns the downtime, the lost writes and the longest gap.
 pub(crate) fn figures(run: &Rerun) -> [Amount; 3] {
     let downtime = run.harm.amount(HarmKind::Downtime);
-    let is_open = downtime.is_open || run.harm.amount(HarmKind::StuckClient).is_open;
+    let is_stuck = run.longest_gap.is_none() || run.harm.amount(HarmKind::StuckClient).is_open;
+    let is_open = downtime.is_open || is_stuck;
     let gap = Amount { is_open, ..Amount::plain(run.longest_gap.unwrap_or_default().0) };
     [downtime, run.harm.amount(HarmKind::LostWrites), gap]
 }
