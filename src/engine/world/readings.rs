@@ -51,6 +51,7 @@ struct OffsetReading {
 /// The offsets that a master has had, and that one of its replicas has not reached yet.
 #[derive(Clone, Debug)]
 struct MissingOffsets {
+    /// In a chain of replicas, this is the node at its head.
     master: HostId,
     offsets: VecDeque<OffsetReading>,
     /// The master's offset at the reading before the first of `offsets`.
@@ -123,20 +124,25 @@ impl Readings {
     }
 
     fn read_replicas(&mut self, w: &World, reading: &mut Period) {
-        self.missing.retain(|&replica, missing| w.followed_by(replica) == Some(missing.master));
         for (host, server) in w.servers() {
             self.peak_buffer = self.peak_buffer.max(server.repl.peak_output_buffer);
-            let Some(master) = w.followed_by(host) else { continue };
-            let Some(master_repl) = w.server(master).map(|master| &master.repl) else { continue };
-            let missing = self.missing.entry(host).or_insert(MissingOffsets {
-                master,
-                offsets: VecDeque::new(),
-                reached: server.repl.offset,
-                applied: master_repl.offset,
-            });
-            missing.update(w.now(), &server.repl, master_repl);
-            reading.lag = reading.lag.max(missing.lag(w.now(), master_repl));
-            let lag_bytes = (master_repl.offset - missing.applied).max(0) as u64;
+            let head = w.head_of_chain(host);
+            if head == host {
+                self.missing.remove(&host);
+            } else if let Some(master) = w.server(head)
+                && self.missing.get(&host).is_none_or(|known| known.master != head)
+            {
+                self.missing.insert(host, MissingOffsets::new(head, &server.repl, &master.repl));
+            }
+        }
+        // The master goes on taking writes while a replica, or a node between them, is down.
+        for (&host, missing) in &mut self.missing {
+            let Some(master) = w.server(missing.master) else { continue };
+            missing.record(w.now(), master.repl.offset);
+            let Some(replica) = w.server(host) else { continue };
+            missing.update_applied(&replica.repl, &master.repl);
+            reading.lag = reading.lag.max(missing.lag(w.now(), &master.repl));
+            let lag_bytes = (master.repl.offset - missing.applied).max(0) as u64;
             reading.lag_bytes = reading.lag_bytes.max(lag_bytes);
         }
     }
@@ -155,8 +161,12 @@ fn position(replica: &Repl, master: &Repl) -> Option<i64> {
 }
 
 impl MissingOffsets {
-    fn update(&mut self, now: SimTime, replica: &Repl, master: &Repl) {
-        self.record(now, master.offset);
+    fn new(master: HostId, of_replica: &Repl, of_master: &Repl) -> MissingOffsets {
+        let offsets = VecDeque::new();
+        MissingOffsets { master, offsets, reached: of_replica.offset, applied: of_master.offset }
+    }
+
+    fn update_applied(&mut self, replica: &Repl, master: &Repl) {
         // A replica that waits for a snapshot or loads one applies nothing. The offset of a master
         // that has restarted may have gone back.
         self.applied = position(replica, master).unwrap_or(self.applied.min(master.offset));

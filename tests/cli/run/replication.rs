@@ -87,6 +87,25 @@ fn lag_agrees_with_the_offsets_in_info() {
 }
 
 #[test]
+fn the_end_of_a_chain_lags_while_its_middle_is_down() {
+    let kill = "step = [{ at = '1s', do.kill = 'n2', for = '5s' }]";
+    let scenario = ["end = '7s'", PAIR, "replication.chain = true", BUSY, kill];
+    let run = json_of(&scenario, "--set replication.replicas=2");
+    let periods = run["requests"]["periods"].as_array().expect("periods");
+    let at_five_seconds = &periods[49];
+    assert_close(number(&at_five_seconds["lag_ms"]), 4000.0, 0.05);
+    assert_close(number(&at_five_seconds["lag_bytes"]), 40.0 * MB, 0.05);
+}
+
+#[test]
+fn a_replica_that_returns_lacks_the_writes_of_its_absence() {
+    let kill = "step = [{ at = '1s', do.kill = 'n2', for = '5s' }]";
+    let run = json_of(&["end = '30s'", PAIR, GIGABYTE, BUSY, kill], "");
+    let in_sync_at = number(&run["replication"]["gaps"][0]["to_ms"]);
+    assert_close(peak(&run, "lag_ms"), in_sync_at - 1000.0, 0.05);
+}
+
+#[test]
 fn the_lag_behind_a_slow_link_is_its_delay() {
     let slow = r#"
         client = [{ kind = "app" }]

@@ -21,6 +21,13 @@ impl World {
         self.host_at(self.server(replica)?.repl.masterhost?)
     }
 
+    /// Follows a node's masters up to one that follows nobody, or is down.
+    pub fn head_of_chain(&self, node: HostId) -> HostId {
+        let chain = std::iter::successors(Some(node), |&node| self.followed_by(node));
+        // Replicas may follow each other in a circle.
+        chain.take(self.plan.nodes.len()).last().unwrap_or(node)
+    }
+
     /// Returns the running replicas that follow a node.
     pub fn followers(&self, master: HostId) -> Vec<HostId> {
         self.node_hosts().filter(|&host| self.followed_by(host) == Some(master)).collect()
