@@ -11,8 +11,8 @@ const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠
 
 /// Returns UTF-8.
 pub fn escape(key: &[u8]) -> Cow<'_, [u8]> {
-    if key.iter().all(u8::is_ascii_graphic)
-        && memchr::memchr2(b'\\', b';', key).is_none()
+    // All visible characters of ASCII, except for the semicolon and the backslash.
+    if key.iter().all(|byte| matches!(byte, b'!'..=b':' | b'<'..=b'[' | b']'..=b'~'))
         && key.first().is_none_or(|&first| !FORMULA_STARTS.contains(&first.into()))
     {
         return key.into();

@@ -11,7 +11,7 @@ use crate::keys::{
     braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
 };
 use crate::lab::report::rows::without_formula;
-use crate::slot::{TagRule, hash_tag, key_slot};
+use crate::slot::{SLOTS, TagRule, hash_tag, key_slot};
 use crate::support::files::table::write_row;
 use crate::support::report::{Column, Report, Table, Tone};
 use engine::base::{Error, Localized, localized, tr};
@@ -124,6 +124,8 @@ pub fn print_csv(
     batches: impl IntoIterator<Item = Workload>,
     layout: &SlotOwners,
 ) -> Result<(), Error> {
+    let owner = |slot| without_formula(layout.owner(slot).map_or("", |master| &master.name));
+    let owners = Vec::from_iter((0..SLOTS).map(owner));
     output::print(|out| {
         let mut table = csv::Writer::from_writer(out);
         write_row(&mut table, ["key", "slot", "owner"])?;
@@ -131,7 +133,7 @@ pub fn print_csv(
         for batch in batches {
             for key in batch.keys().iter() {
                 let slot = key_slot(key);
-                let owner = without_formula(layout.owner(slot).map_or("", |master| &master.name));
+                let owner = &owners[usize::from(slot)];
                 write_row(
                     &mut table,
                     [&escape(key), digits.format(slot).as_bytes(), owner.as_bytes()],
