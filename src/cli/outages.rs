@@ -8,8 +8,9 @@ use serde::Serialize;
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
 use crate::analysis::explain::episodes::{Blame, Episode};
+use crate::analysis::explain::grounds::{Ground, grounds};
 use crate::analysis::explain::outage::{
-    self, stalls_sentence, timed_causes, why_on_replica, why_stuck,
+    self, describe_ground, stalls_sentence, why_on_replica, why_stuck,
 };
 use crate::analysis::explain::summary::Summary;
 use crate::slot::SLOTS;
@@ -41,14 +42,16 @@ impl OutageRow {
 
     fn of_outage(w: &World, outage: &Outage, most: usize) -> OutageRow {
         let slots = extent(outage);
-        let mut causes = timed_causes(w, outage);
-        if let [(_, cause)] = &causes[..] {
-            return OutageRow { slots, ..OutageRow::new(outage.span, cause.clone()) };
+        let row = |ground: &Ground| OutageRow::new(ground.span, describe_ground(w, outage, ground));
+        let mut grounds = grounds(w, outage);
+        if let [only] = &grounds[..] {
+            return OutageRow { span: outage.span, slots, ..row(only) };
         }
         let cause = tr!("an outage; its main causes:", "一次不可用，主要原因：");
-        causes.truncate(most);
-        causes.sort_by_key(|(span, _)| span.from);
-        let parts = causes.into_iter().map(|(span, cause)| OutageRow::new(span, cause)).collect();
+        grounds.sort_by_key(|ground| Reverse(ground.span.length()));
+        grounds.truncate(most);
+        grounds.sort_by_key(|ground| ground.span.from);
+        let parts = grounds.iter().map(row).collect();
         OutageRow { span: outage.span, slots, cause, parts }
     }
 

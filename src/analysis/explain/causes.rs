@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::support::report::abbreviated_names;
 use engine::base::tr;
+use engine::redis::tools::cli::subcommand;
 use engine::rerun::HarmKind;
 use engine::trace::Names as _;
 use engine::world::World;
@@ -108,7 +109,7 @@ fn describe_fault_of(w: &World, fault: &Entry, node: &str) -> String {
         FaultKind::FileChange => tr!("the change of a file at {at}", "{at} 时对文件的改动"),
         FaultKind::Command
             if let Action::RedisCli { words, .. } = &*fault.action
-                && let Some(name) = words.iter().skip_while(|word| *word != "--cluster").nth(1) =>
+                && let Some(name) = subcommand(words) =>
         {
             tr!(
                 "`redis-cli --cluster {name}` at {at}",

@@ -6,9 +6,10 @@ use super::outage::names;
 use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
 use engine::base::{Dur, Histogram, tr};
 use engine::check::ledger::clients;
+use engine::redis::tools::cli::subcommand;
 use engine::service::Span;
 use engine::service::syncs::{SyncCause, Syncs};
-use engine::trace::{Fact, HostId};
+use engine::trace::{Event, Fact, HostId};
 use engine::world::World;
 use engine::world::readings::{Period, Readings};
 
@@ -35,10 +36,18 @@ pub(crate) struct Experience {
     pub stale_reads: u64,
     pub stale_ages: Histogram,
     pub syncs: Syncs,
-    /// The subcommand and the time of the longest `redis-cli --cluster` that moves slots.
-    pub tool: Option<(String, Span)>,
+    /// The longest one that moves slots.
+    pub tool: Option<ClusterToolRun>,
+}
+
+/// A run of `redis-cli --cluster` with the subcommand `name`.
+#[derive(Clone, Debug)]
+pub(crate) struct ClusterToolRun {
+    host: HostId,
+    name: String,
+    pub span: Span,
     /// The last line that it printed, if it has failed.
-    pub tool_failure: Option<String>,
+    pub failure: Option<String>,
 }
 
 /// A part of an [`Experience`] that has its own sentence.
@@ -93,14 +102,12 @@ impl Experience {
     pub fn of(w: &World) -> Experience {
         let readings = w.readings();
         let total = readings.as_ref().map(|all| Period::joined(&all.periods)).unwrap_or_default();
-        let tool = longest_tool(w);
         let mut experience = Experience {
             has_lag_readings: readings.is_some() && !w.is_real(),
             readings,
             total,
             syncs: Syncs::of(w),
-            tool: tool.as_ref().map(|tool| (tool.name.into(), tool.span)),
-            tool_failure: tool.and_then(|tool| tool_failure(w, tool.host)),
+            tool: longest_tool(w),
             ..Experience::default()
         };
         for app in w.apps() {
@@ -125,6 +132,10 @@ impl Experience {
         self.total.lag >= NOTABLE_LAG
     }
 
+    pub fn has_failed_tool(&self) -> bool {
+        self.tool.as_ref().is_some_and(|tool| tool.failure.is_some())
+    }
+
     /// Returns the most important topic on which there is something to say.
     pub fn headline(&self, w: &World) -> Option<Headline> {
         // A replica that fails to synchronise again and again matters more than anything else.
@@ -143,7 +154,7 @@ impl Experience {
     /// Returns the sentences about replication, except for a topic that the report already has.
     pub fn sentences_except(&self, w: &World, covered: Option<Topic>) -> Vec<String> {
         let mut topics = Vec::new();
-        if self.tool_failure.is_some() {
+        if self.has_failed_tool() {
             topics.push(Topic::Tool);
         }
         if self.syncs.full() > 0 {
@@ -203,9 +214,9 @@ impl Experience {
     }
 
     fn tool_sentence(&self) -> Option<String> {
-        let (name, span) = self.tool.as_ref()?;
+        let ClusterToolRun { name, span, failure, .. } = self.tool.as_ref()?;
         let time = span.length().readable();
-        Some(if let Some(line) = &self.tool_failure {
+        Some(if let Some(line) = failure {
             tr!(
                 "`redis-cli --cluster {name}` failed after {time}: `{line}`.",
                 "`redis-cli --cluster {name}` 在 {time} 后失败：`{line}`。"
@@ -289,19 +300,17 @@ impl Experience {
 
     fn lag_sentence(&self) -> Option<String> {
         let mut parts = Vec::new();
-        // A replica lacks more than its lag shows if it has another history, or if its master was
-        // down for a part of the time.
+        // A replica with another history also lacks all earlier writes, which its lag leaves out.
         let is_stranger = |cause| self.syncs.count(Some(cause)) > 0;
         if self.has_notable_lag()
-            && self.syncs.longest_gap() <= self.total.lag * 2
             && !is_stranger(SyncCause::NoHistory)
             && !is_stranger(SyncCause::OtherHistory)
         {
             let time = self.total.lag.readable();
             let size = bytes(self.total.lag_bytes);
             parts.push(tr!(
-                "Replication lag reached {time} and {size}.",
-                "复制延迟最高达到 {time}、{size}。"
+                "At worst, a replica lacked the last {time} of writes ({size}).",
+                "从节点最多落后 {time} 的写入（{size}）。"
             ));
         }
         if self.peak_buffer() >= NOTABLE_BUFFER_BYTES {
@@ -312,9 +321,21 @@ impl Experience {
     }
 }
 
-fn longest_tool(w: &World) -> Option<ClusterToolRun<'_>> {
-    let mut tools = cluster_tool_runs(w);
-    tools.retain(|tool| matches!(tool.name, "reshard" | "rebalance" | "fix"));
+fn longest_tool(w: &World) -> Option<ClusterToolRun> {
+    let mut tools = Vec::new();
+    for &Event { at, host, ref fact, .. } in &w.trace.events {
+        if let Fact::ToolStarted { line } = fact
+            && let Some(name @ ("reshard" | "rebalance" | "fix")) = subcommand(line.split(' '))
+        {
+            let span = Span { from: at, to: w.now(), is_over: false };
+            let failure = tool_failure(w, host);
+            tools.push(ClusterToolRun { host, name: name.into(), span, failure });
+        } else if let Fact::ToolEnded { .. } = fact
+            && let Some(tool) = tools.iter_mut().rfind(|it| it.host == host && !it.span.is_over)
+        {
+            tool.span = Span { to: at, is_over: true, ..tool.span };
+        }
+    }
     tools.into_iter().max_by_key(|tool| (!tool.span.is_over, tool.span.length()))
 }
 
@@ -322,32 +343,4 @@ fn tool_failure(w: &World, host: HostId) -> Option<String> {
     let tool = w.tool(host).filter(|tool| tool.exit_code().is_some_and(|code| code != 0))?;
     let last = tool.output().iter().map(|line| line.trim()).rfind(|line| !line.is_empty());
     Some(last.unwrap_or_default().into())
-}
-
-/// A run of `redis-cli --cluster` with the subcommand `name`.
-struct ClusterToolRun<'a> {
-    host: HostId,
-    name: &'a str,
-    span: Span,
-}
-
-fn cluster_tool_runs(w: &World) -> Vec<ClusterToolRun<'_>> {
-    let mut tools = Vec::new();
-    for event in &w.trace.events {
-        match &event.fact {
-            Fact::ToolStarted { line } => {
-                let name = line.split(' ').skip_while(|word| *word != "--cluster").nth(1);
-                let span = Span { from: event.at, to: w.now(), is_over: false };
-                tools.extend(name.map(|name| ClusterToolRun { host: event.host, name, span }));
-            }
-            Fact::ToolEnded { .. } => {
-                if let Some(tool) = tools.iter_mut().rfind(|tool| tool.host == event.host) {
-                    tool.span.to = event.at;
-                    tool.span.is_over = true;
-                }
-            }
-            _ => {}
-        }
-    }
-    tools
 }

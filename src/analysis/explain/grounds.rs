@@ -18,49 +18,17 @@ const STATE_DELAY: Dur = Dur::ms(200);
 /// The effects of a master's absence end within this time of it.
 const RECOVERY_DELAY: Dur = Dur::secs(1);
 
-/// The masters with which the same thing went wrong at about the same time of an outage.
+/// The masters with which the same thing was wrong during the same part of an outage.
 pub(crate) struct Ground {
     pub reason: Reason,
     pub backdrop: Option<Backdrop>,
-    pub began: SimTime,
-    /// Each time for which it held, in the order in which they began.
-    pub spans: Vec<(HostId, Span)>,
+    pub masters: BTreeSet<HostId>,
+    pub span: Span,
 }
 
 impl Ground {
-    /// Returns the time for which it held, summed over its masters.
-    pub fn length(&self) -> Dur {
-        Dur(self.spans.iter().map(|(_, span)| span.length().0).sum())
-    }
-
-    pub fn masters(&self) -> Vec<HostId> {
-        Vec::from_iter(BTreeSet::from_iter(self.spans.iter().map(|&(master, _)| master)))
-    }
-
-    /// Returns a part for each set of masters for which it began and ended together.
-    pub fn split(&self) -> Vec<Ground> {
-        let is_near = |a: SimTime, b: SimTime| a.max(b).since(a.min(b)) <= STATE_DELAY;
-        let mut unbroken: Vec<(HostId, Span)> = Vec::new();
-        for &(master, span) in &self.spans {
-            match unbroken.iter_mut().find(|it| it.0 == master && is_near(it.1.to, span.from)) {
-                Some((_, earlier)) => *earlier = Span { from: earlier.from, ..span },
-                None => unbroken.push((master, span)),
-            }
-        }
-        let mut parts: Vec<Ground> = Vec::new();
-        for (master, span) in unbroken {
-            let is_together = |part: &&mut Ground| {
-                let (_, first) = part.spans[0];
-                is_near(first.from, span.from) && is_near(first.to, span.to)
-            };
-            match parts.iter_mut().find(is_together) {
-                Some(part) => part.spans.push((master, span)),
-                None => {
-                    parts.push(Ground { began: span.from, spans: vec![(master, span)], ..*self })
-                }
-            }
-        }
-        parts
+    pub fn is_like(&self, other: &Ground) -> bool {
+        (self.reason, self.backdrop) == (other.reason, other.backdrop)
     }
 }
 
@@ -78,9 +46,26 @@ pub(crate) enum Backdrop {
     NoMajority,
 }
 
-/// Returns the grounds in the order in which they began. Leaves out a brief cause, a fork on the
-/// side, and what follows from the absence of a master.
+/// Returns the grounds in the order in which they began.
 pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
+    let mut grounds: Vec<Ground> = Vec::new();
+    for new in grounds_of_single_masters(w, outage) {
+        let mut recent =
+            grounds.iter_mut().rev().take_while(|it| is_near(it.span.from, new.span.from));
+        match recent.find(|it| it.is_like(&new) && is_near(it.span.to, new.span.to)) {
+            Some(known) => known.masters.extend(new.masters),
+            None => grounds.push(new),
+        }
+    }
+    grounds
+}
+
+fn is_near(a: SimTime, b: SimTime) -> bool {
+    a.max(b).since(a.min(b)) <= STATE_DELAY
+}
+
+/// Leaves out a brief cause, a fork on the side, and what follows from the absence of a master.
+fn grounds_of_single_masters(w: &World, outage: &Outage) -> Vec<Ground> {
     let brief = brief_causes(outage);
     let is_absence = |cause: &Cause| cause.reason.is_absence() && !brief.contains(cause);
     let absences = outage.causes.iter().filter(|(cause, _)| is_absence(cause));
@@ -97,17 +82,12 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
             Reason::Refuses(Refusal::ClusterDown) => why_cluster_down(w, master, span),
             _ => None,
         };
-        let is_same = |it: &&mut Ground| {
-            let is_together = span.from.since(it.began) * 5 <= outage.span.length();
-            (it.reason, it.backdrop) == (reason, backdrop)
-                && (is_together || it.spans.iter().any(|&(known, _)| known == master))
-        };
-        match grounds.iter_mut().find(is_same) {
-            Some(known) => known.spans.push((master, span)),
-            None => {
-                let spans = vec![(master, span)];
-                grounds.push(Ground { reason, backdrop, began: span.from, spans });
+        let new = Ground { reason, backdrop, masters: BTreeSet::from([master]), span };
+        match grounds.iter_mut().rfind(|it| it.masters == new.masters && it.is_like(&new)) {
+            Some(earlier) if is_near(earlier.span.to, span.from) => {
+                earlier.span = Span { from: earlier.span.from, ..span };
             }
+            _ => grounds.push(new),
         }
     }
     grounds

@@ -19,7 +19,7 @@ pub(crate) mod experience;
 mod fates;
 mod formation;
 pub(crate) mod gate;
-mod grounds;
+pub(crate) mod grounds;
 mod impact;
 pub(crate) mod losses;
 mod lost;

@@ -1,7 +1,7 @@
 //! The story of an outage: what was wrong with which masters.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
@@ -10,55 +10,49 @@ pub(crate) use super::impact::{
 };
 use crate::support::report::{abbreviated_names, counted};
 use engine::base::tr;
-use engine::service::{Outage, Reason, Refusal, Span};
+use engine::service::{Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
 
-/// Says what caused an outage.
+/// Says what caused an outage, where there is no room for the time of each cause.
 pub(crate) fn story(w: &World, outage: &Outage) -> String {
-    let mut grounds = grounds(w, outage);
-    let left_out = grounds.len().saturating_sub(MAX_REASONS);
-    keep_longest(&mut grounds);
-    let mut clauses = Vec::from_iter(grounds.iter().map(|it| describe_ground(w, outage, it)));
+    let mut all: Vec<Ground> = Vec::new();
+    for new in grounds(w, outage) {
+        let is_same = |it: &&mut Ground| {
+            let is_together = new.span.from.since(it.span.from) * 5 <= outage.span.length();
+            it.is_like(&new) && (is_together || !it.masters.is_disjoint(&new.masters))
+        };
+        match all.iter_mut().find(is_same) {
+            Some(known) => known.masters.extend(new.masters),
+            None => all.push(new),
+        }
+    }
+    let left_out = all.len().saturating_sub(MAX_REASONS);
+    all.sort_by_key(|ground| Reverse(ground.span.length()));
+    all.truncate(MAX_REASONS);
+    all.sort_by_key(|ground| ground.span.from);
+    let mut clauses = Vec::from_iter(all.iter().map(|it| describe_ground(w, outage, it)));
     if left_out > 0 {
-        let others = counted(left_out, "briefer cause", "个较短的原因");
+        let others = counted(left_out, "other cause", "个原因");
         clauses.push(tr!("and {others}", "另有 {others}"));
     }
     clauses.join(&tr!("; ", "；"))
 }
 
-/// Keeps the [`MAX_REASONS`] longest grounds, in the order in which they began.
-fn keep_longest(grounds: &mut Vec<Ground>) {
-    grounds.sort_by_key(|ground| Reverse(ground.length()));
-    grounds.truncate(MAX_REASONS);
-    grounds.sort_by_key(|ground| ground.began);
-}
-
-/// Returns each cause of an outage with its own time, the longest first.
-pub(crate) fn timed_causes(w: &World, outage: &Outage) -> Vec<(Span, String)> {
-    let mut causes = Vec::new();
-    for part in grounds(w, outage).iter().flat_map(Ground::split) {
-        let (_, span) = part.spans[0];
-        causes.push((span, describe_ground(w, outage, &part)));
-    }
-    causes.sort_by_key(|(span, _)| Reverse(span.length()));
-    causes
-}
-
-fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
-    let masters = ground.masters();
+pub(crate) fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
+    let masters = &ground.masters;
     match ground.backdrop {
-        Some(backdrop) => describe_backdrop(w, backdrop, &masters),
-        None if ground.reason == Reason::CutOff => describe_cuts(w, outage, &masters),
-        None => describe_reason(w, ground.reason, &masters),
+        Some(backdrop) => describe_backdrop(w, backdrop, masters),
+        None if ground.reason == Reason::CutOff => describe_cuts(w, outage, masters),
+        None => describe_reason(w, ground.reason, masters),
     }
 }
 
 /// Says which clients could not reach which of these masters.
-fn describe_cuts(w: &World, outage: &Outage, masters: &[HostId]) -> String {
+fn describe_cuts(w: &World, outage: &Outage, masters: &BTreeSet<HostId>) -> String {
     let mut groups: BTreeMap<Vec<&HostId>, Vec<HostId>> = BTreeMap::new();
     for (&client, out_of_reach) in &outage.out_of_reach {
         let masters = Vec::from_iter(out_of_reach.iter().filter(|it| masters.contains(it)));
@@ -83,7 +77,7 @@ pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) 
     abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
 }
 
-fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> String {
+fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &BTreeSet<HostId>) -> String {
     let was = if masters.len() == 1 { "was" } else { "were" };
     let masters = names(w, masters);
     match backdrop {
@@ -117,7 +111,7 @@ fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> Strin
 }
 
 /// Describes what was wrong with some masters, in a clause.
-fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
+fn describe_reason(w: &World, reason: Reason, masters: &BTreeSet<HostId>) -> String {
     let was = if masters.len() == 1 { "was" } else { "were" };
     let masters = names(w, masters);
     match reason {

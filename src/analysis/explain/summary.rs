@@ -31,6 +31,9 @@ use engine::service::{Account, Reason, Refusal, Service, Span, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
 
+/// The number of reasons why a deployment does not form, without `-v`.
+const MAX_CONDITIONS: usize = 3;
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
     /// What the deployment is waiting for, if it did not form.
@@ -265,14 +268,21 @@ impl Summary {
         )
     }
 
-    /// Adds what the deployment waits for, and the remarks.
-    pub fn add_remarks(&self, report: &mut Report) {
-        if let Some(conditions) = &self.unformed {
-            report.heading(tr!("It is waiting for:", "它还在等待："));
-            for condition in conditions {
-                report.item(condition);
-            }
+    /// Adds what a deployment that has not formed is waiting for.
+    pub fn add_conditions(&self, report: &mut Report) {
+        let Some(conditions) = &self.unformed else { return };
+        report.blank();
+        report.text(tr!("It is waiting for:", "它还在等待："));
+        let most = if report.is_verbose() { conditions.len() } else { MAX_CONDITIONS };
+        for condition in conditions.iter().take(most) {
+            report.item(condition);
         }
+        if conditions.len() > most {
+            report.item(tr!("and {} more", "另有 {} 项", conditions.len() - most));
+        }
+    }
+
+    pub fn add_remarks(&self, report: &mut Report) {
         for remark in &self.remarks {
             report.blank();
             report.text(remark);

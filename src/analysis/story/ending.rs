@@ -131,15 +131,13 @@ impl<'a> Ending<'a> {
         let is_outage = diagnosis.standing() == Standing::Outage;
         let clients = if is_outage { Vec::new() } else { client_facts(w) };
         let servers = server_facts(w, diagnosis, &self.directory, lost);
-        let facts = [&clients[..], &servers].concat().join(&tr!("; ", "；"));
+        let facts = [clients, servers].concat().join(&tr!("; ", "；"));
         if !self.is_alarming() {
-            report.text(if !clients.is_empty() {
+            report.text(if !facts.is_empty() {
                 tr!(
-                    "At the end, the servers accept writes, but {facts}.",
+                    "At the end, servers accept writes, but {facts}.",
                     "结束时，服务器可以接受写入，但 {facts}。"
                 )
-            } else if !servers.is_empty() {
-                tr!("At the end, clients can write; {facts}.", "结束时，客户端可以写入；{facts}。")
             } else if w.is_cluster() {
                 tr!("At the end, the cluster is healthy.", "结束时，集群状态正常。")
             } else {

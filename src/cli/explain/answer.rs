@@ -96,7 +96,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
         for sentence in experience.sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }
-    } else if experience.tool_failure.is_some()
+    } else if experience.has_failed_tool()
         && !summary.failovers.is_empty()
         && let Some(sentence) = experience.sentence(w, Topic::Tool)
     {
@@ -105,6 +105,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
     causes::add_losses(report, w, summary);
     add_outdated_successors(report, w, summary);
     add_empty_restarts(report, w, summary);
+    summary.add_conditions(report);
     summary.add_remarks(report);
 }
 
@@ -130,24 +131,17 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
         return;
     }
     if summary.failovers.len() > 1 {
+        let time = |recap: &Recap| {
+            recap.milestones.promoted.map(|at| since_formed(w, at).readable()).unwrap_or_default()
+        };
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for recap in &summary.failovers {
-            table.row([
-                recap
-                    .milestones
-                    .promoted
-                    .map(|at| since_formed(w, at).readable())
-                    .unwrap_or_default(),
-                recap.sentence(),
-            ]);
+            table.row([time(recap), recap.sentence()]);
         }
         report.table(table);
-        let new = slowest.successor.as_deref().unwrap_or_default();
-        report.heading(tr!(
-            "The failover from {} to {new}:",
-            "从 {} 到 {new} 的故障转移：",
-            slowest.master
-        ));
+        let at = time(slowest);
+        let old = &slowest.master;
+        report.heading(tr!("The failover of {old} at {at}:", "{at} 时 {old} 的故障转移："));
     } else if summary.clean_failover().is_none() && !slowest.milestones.is_planned() {
         report.heading(slowest.sentence());
     }

@@ -6,7 +6,7 @@ use crate::scenario::Scenario;
 use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use engine::base::{Id as _, Lang, SimTime, tr};
 use engine::trace::text::{denied_in, headline_in};
-use engine::trace::{Event, Fact, FailoverKind, HostId, Level};
+use engine::trace::{Event, Fact, FailoverKind, Level};
 use engine::world::World;
 
 pub(super) fn add(report: &mut Report, w: &World) {
@@ -39,16 +39,11 @@ pub(super) fn add_replica_assignments(report: &mut Report, scenario: &Scenario) 
     w.run_until_formed();
     let mut pairs = Vec::new();
     for replica in w.node_hosts() {
-        let Some(master) = master_of(&w, replica) else { continue };
+        let Some(master) = w.followed_by(replica) else { continue };
         let [replica, master] = [replica, master].map(|host| w.names.host_name(host));
         pairs.push(tr!("{replica} follows {master}", "{replica} 跟随 {master}"));
     }
     report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
-}
-
-fn master_of(w: &World, replica: HostId) -> Option<HostId> {
-    let bus = w.bus(replica)?;
-    w.names.owner(bus.master_row(bus.me())?.id)
 }
 
 pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {

@@ -7,58 +7,40 @@ use crate::support::report::{Column, Table, percent};
 use engine::base::{Dur, tr};
 use engine::trace::phase::Phase;
 
-/// A part of an outage that has one cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Share {
-    Command,
-    Detection,
-    /// The failure had been noticed, but too few could confirm it.
-    Agreement,
-    Retry,
-    /// The winner was frozen or cut off when the others agreed.
-    LateNews,
-    Election,
-    HandOver,
-    Promotion,
-}
-
 /// Says what took the longest in the outage of a failover.
 pub(super) fn share_sentence(recap: &Recap) -> Option<String> {
-    let (share, length) = largest_share(recap)?;
-    let what = match share {
-        Share::Command => tr!("Waiting for the command", "等待命令"),
-        Share::Detection => tr!("Detecting the failure", "发现故障"),
-        Share::Agreement => tr!("Waiting for enough nodes to agree", "等待足够多的节点同意"),
-        Share::Retry => tr!("Failed attempts and their pauses", "失败的尝试及其后的等待"),
-        Share::LateNews => {
-            tr!("Waiting for a replica to hear of the failure", "等待从节点得知故障")
-        }
-        Share::Election => tr!("The election", "选举"),
-        Share::HandOver => tr!("Handing over", "交接"),
-        Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
-    };
+    let (what, length) = largest_share(recap)?;
     let outage = recap.outage?.length();
     let percent = percent(length.min(outage).0, outage.0);
     Some(tr!("{what} took {percent} of that.", "其中 {percent} 的时间用于{what}。"))
 }
 
-fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
-    let mut shares: BTreeMap<Share, Dur> = BTreeMap::new();
+fn largest_share(recap: &Recap) -> Option<(String, Dur)> {
+    let mut shares: BTreeMap<String, Dur> = BTreeMap::new();
     let phases = recap.shown_phases();
     let silence = phases.iter().find(|time| time.phase == Phase::Silence).map(|it| it.length());
+    let retries = || tr!("Failed attempts and their pauses", "失败的尝试及其后的等待");
     for time in phases {
         let share = match time.phase {
-            Phase::Agreement if silence.is_some_and(|it| it < time.length()) => Share::Agreement,
-            Phase::Silence | Phase::Agreement | Phase::Detection => Share::Detection,
-            Phase::Wait => Share::Command,
-            Phase::FailedAttempt => Share::Retry,
-            Phase::ElectionDelay if recap.is_retry => Share::Retry,
-            Phase::ElectionDelay if recap.late_news.is_some_and(|it| it * 2 > time.length()) => {
-                Share::LateNews
+            Phase::Agreement if silence.is_some_and(|it| it < time.length()) => {
+                tr!("Waiting for enough nodes to agree", "等待足够多的节点同意")
             }
-            Phase::ElectionDelay | Phase::Votes => Share::Election,
-            Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
-            Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,
+            Phase::Silence | Phase::Agreement | Phase::Detection => {
+                tr!("Detecting the failure", "发现故障")
+            }
+            Phase::Wait => tr!("Waiting for the command", "等待命令"),
+            Phase::FailedAttempt => retries(),
+            Phase::ElectionDelay if recap.is_retry => retries(),
+            Phase::ElectionDelay if recap.late_news.is_some_and(|it| it * 2 > time.length()) => {
+                tr!("Waiting for a replica to hear of the failure", "等待从节点得知故障")
+            }
+            Phase::ElectionDelay | Phase::Votes => tr!("The election", "选举"),
+            Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => {
+                tr!("Handing over", "交接")
+            }
+            Phase::Selection | Phase::Instruction | Phase::Promotion => {
+                tr!("Selecting and promoting a replica", "选择并提升从节点")
+            }
             Phase::FirstWrite | Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => {
                 continue;
             }

@@ -103,35 +103,16 @@ impl Reruns {
         if report.is_verbose() {
             return self.add_table_of_readiness(report, w);
         }
-        let Some((worst, masters)) = self.weakest_masters() else { return };
+        let Some((worst, masters)) = self.weakest_masters().filter(|(it, _)| it.is_fatal()) else {
+            return;
+        };
         let names = Vec::from_iter(masters.iter().map(|victim| victim_name(w, victim)));
         let mut who = abbreviated_names(&names);
         if names.len() > 1 {
             who = tr!("one of {who}", "{who} 之一");
         }
-        match worst {
-            Readiness::Ready { .. } => {}
-            Readiness::NoNewClients { .. } => {
-                report.text(tr!(
-                    "If {who} died now, {NO_NEW_CLIENTS}.",
-                    "如果 {who} 现在宕机，{NO_NEW_CLIENTS}。"
-                ));
-            }
-            Readiness::LosesData { .. } => report.text(tr!(
-                "If {who} died now, its successor would lack the latest writes.",
-                "如果 {who} 现在宕机，接替者会缺少最近的写入。"
-            )),
-            Readiness::NoRecovery if w.apps().any(|app| app.spec().wait.is_some()) => {
-                report.text(tr!(
-                    "If {who} died now, writes would keep failing, at least those with WAIT.",
-                    "如果 {who} 现在宕机，至少带 WAIT 的写入会一直失败。"
-                ));
-            }
-            Readiness::NoRecovery => report.text(tr!(
-                "If {who} died now, writes would not come back.",
-                "如果 {who} 现在宕机，写入将无法恢复。"
-            )),
-        }
+        let outcome = outcome_text(w, worst);
+        report.text(tr!("If {who} died now, {outcome}.", "如果 {who} 现在宕机，{outcome}。"));
     }
 
     /// Returns the worst outcome of a master's death, and the masters with that kind of outcome. A
@@ -156,7 +137,7 @@ impl Reruns {
         let mut untried = Vec::new();
         for (victim, answer) in &self.readiness {
             match answer {
-                Some(answer) => table.row([victim_name(w, victim), outcome_text(*answer)]),
+                Some(answer) => table.row([victim_name(w, victim), outcome_text(w, *answer)]),
                 None => untried.push(victim_name(w, victim)),
             }
         }
@@ -193,21 +174,21 @@ pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
     }
 }
 
-fn outcome_text(readiness: Readiness) -> String {
+fn outcome_text(w: &World, readiness: Readiness) -> String {
     match readiness {
-        Readiness::Ready { downtime: Dur::ZERO } => tr!("writes go on", "写入不受影响"),
+        Readiness::Ready { downtime: Dur::ZERO } => tr!("writes would go on", "写入不受影响"),
         Readiness::Ready { downtime } => {
             let time = downtime.readable();
-            tr!("writes are back after {time}, with the data", "{time} 后写入恢复，数据完整")
+            tr!("writes would be back after {time}, with the data", "{time} 后写入恢复，数据完整")
         }
         Readiness::NoNewClients { .. } => NO_NEW_CLIENTS.to_string(),
-        Readiness::LosesData { downtime } => {
-            let time = downtime.readable();
-            tr!(
-                "writes are back after {time}, but data is missing",
-                "{time} 后写入恢复，但缺少数据"
-            )
+        Readiness::LosesData { .. } => {
+            tr!("its successor would lack the latest writes", "接替者会缺少最近的写入")
         }
-        Readiness::NoRecovery => tr!("writes do not come back", "写入无法恢复"),
+        Readiness::NoRecovery if w.apps().any(|app| app.spec().wait.is_some()) => tr!(
+            "writes would keep failing, at least those with WAIT",
+            "至少带 WAIT 的写入会一直失败"
+        ),
+        Readiness::NoRecovery => tr!("writes would not come back", "写入将无法恢复"),
     }
 }

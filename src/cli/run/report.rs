@@ -32,8 +32,6 @@ const MAX_FAULT_LINES: usize = 14;
 /// A report that is still longer than [`MAX_LINES`] keeps fewer of them. Below this minimum, it
 /// first drops the table of outages and the sentences about replication.
 const MIN_FAULT_LINES: usize = 6;
-/// The number of reasons why a deployment does not form, without `-v`.
-const MAX_CONDITIONS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
 const MAX_FAILOVERS: usize = 20;
 
@@ -44,13 +42,6 @@ enum Layout {
     WithoutChart,
     /// Without the table of outages and the sentences about replication, too.
     Minimal,
-}
-
-/// What the last line of a report suggests.
-enum NextCommand {
-    Plan,
-    Watch,
-    Causes,
 }
 
 struct RunReport<'a> {
@@ -135,9 +126,7 @@ impl RunReport<'_> {
 
     fn short_report(&self, story: Table, layout: Layout) -> Report {
         let mut report = self.start_report();
-        if let Some(conditions) = &self.summary.unformed {
-            add_conditions(&mut report, conditions);
-        }
+        self.summary.add_conditions(&mut report);
         report.table(story);
         if layout != Layout::Minimal && self.needs_table_of_outages() {
             outages::add_table(&mut report, self.world, &self.summary);
@@ -170,6 +159,7 @@ impl RunReport<'_> {
         event_list::add(&mut report, w);
         outages::add_table(&mut report, w, &self.summary);
         self.add_failovers(&mut report);
+        self.summary.add_conditions(&mut report);
         self.summary.add_remarks(&mut report);
         self.ending.add_state(&mut report, &self.summary.lost);
         report.blank();
@@ -286,36 +276,25 @@ impl RunReport<'_> {
         self.ending.needs_plan() && !self.world.is_real()
     }
 
-    fn next_command(&self) -> NextCommand {
-        let Summary { unformed, failovers, attempts, lost, remarks, .. } = &self.summary;
-        let is_calm = unformed.is_none()
+    fn is_calm(&self) -> bool {
+        let Summary { unformed, failovers, attempts, lost, remarks, account, .. } = &self.summary;
+        unformed.is_none()
             && failovers.is_empty()
             && attempts.is_empty()
             && lost.is_empty()
-            && self.summary.account.outages.is_empty()
-            && remarks.is_empty();
-        if self.can_rehearse() {
-            NextCommand::Plan
-        } else if is_calm && !self.world.is_real() {
-            NextCommand::Watch
-        } else {
-            NextCommand::Causes
-        }
+            && account.outages.is_empty()
+            && remarks.is_empty()
     }
 
     fn add_next_command(&self, report: &mut Report) {
-        let (lead, command) = match self.next_command() {
-            NextCommand::Plan => (
-                tr!("All events: -v. Causes and repairs: ", "全部事件：-v。原因与修复："),
-                "explain",
-            ),
-            NextCommand::Watch => {
-                (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
-            }
-            NextCommand::Causes => {
-                (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")
-            }
+        let (purpose, command) = if self.can_rehearse() {
+            (tr!("Causes and repairs", "原因与修复"), "explain")
+        } else if self.is_calm() && !self.world.is_real() {
+            (tr!("Watch the run", "观看这次运行"), "play")
+        } else {
+            (tr!("Causes", "原因分析"), "explain")
         };
+        let lead = tr!("All events: -v. {purpose}: ", "全部事件：-v。{purpose}：");
         let command = format!("slotscope {command} {}", self.arguments);
         if wrap::width(&lead) + wrap::width(&command) <= DEFAULT_WIDTH {
             report.aside(lead + &command);
@@ -323,18 +302,6 @@ impl RunReport<'_> {
             report.aside(lead);
             report.command(command);
         }
-    }
-}
-
-/// Adds what a deployment that has not formed is waiting for.
-fn add_conditions(report: &mut Report, conditions: &[String]) {
-    report.text(tr!("It is waiting for:", "它还在等待："));
-    for condition in conditions.iter().take(MAX_CONDITIONS) {
-        report.item(condition);
-    }
-    if conditions.len() > MAX_CONDITIONS {
-        let more = conditions.len() - MAX_CONDITIONS;
-        report.item(tr!("and {more} more", "另有 {more} 项"));
     }
 }
 

@@ -145,8 +145,8 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
 
 fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
     // A reshard that fails early is not a quick one.
-    if let (Some((_, span)), None) = (&experience.tool, &experience.tool_failure) {
-        add_time(metrics, Metric::ReshardTime, span.length(), span.is_over);
+    if let Some(tool) = experience.tool.as_ref().filter(|tool| tool.failure.is_none()) {
+        add_time(metrics, Metric::ReshardTime, tool.span.length(), tool.span.is_over);
     }
     if experience.requests() > 0 {
         let share = experience.total.failed as f64 / experience.requests() as f64;

@@ -2,7 +2,10 @@
 
 use engine::base::{Dur, Id, SimTime};
 use engine::check;
-use engine::redis::{Addr, tools::cli::Admin, tools::cli::has_subcommand};
+use engine::redis::{
+    Addr,
+    tools::cli::{Admin, has_subcommand, subcommand},
+};
 use engine::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
 use engine::world::{World, plan::Action, probe::view::Process, time_travel::Timeline};
 
@@ -117,8 +120,10 @@ fn is_gossip_spreading(world: &World) -> bool {
 
 /// Returns whether the words of a line run `redis-cli --cluster` to change members or slots.
 pub(crate) fn changes_cluster<'a>(words: impl Iterator<Item = &'a str>) -> bool {
-    let subcommand = words.skip_while(|word| *word != "--cluster").nth(1);
-    matches!(subcommand, Some("create" | "add-node" | "del-node" | "reshard" | "rebalance" | "fix"))
+    matches!(
+        subcommand(words),
+        Some("create" | "add-node" | "del-node" | "reshard" | "rebalance" | "fix")
+    )
 }
 
 fn is_command(event: &Event) -> bool {

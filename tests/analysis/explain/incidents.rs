@@ -138,7 +138,7 @@ const INCIDENTS: &[Incident] = &[
     },
     Incident {
         name: "sentinel/rotated",
-        wanted: &["At the end, clients can write", "NOAUTH", "sentinel set orders auth-pass"],
+        wanted: &["At the end, servers accept writes", "NOAUTH", "sentinel set orders auth-pass"],
         unwanted: &["failed and was not replaced", "; n1 is down", "Why nobody"],
     },
     Incident {

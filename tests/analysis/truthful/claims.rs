@@ -23,7 +23,7 @@ type NodeCheck = fn(&Run, HostId) -> bool;
 
 /// Each claim has the words that make it, separated by `|`.
 const ABOUT_THE_RUN: [(&str, RunCheck); 8] = [
-    ("clients can write|writes still succeed|the servers accept writes", |run| {
+    ("clients can write|writes still succeed|servers accept writes", |run| {
         run.lately(servers_accept)
     }),
     // Before Redis 8, no reply shows that a master has paused writes.

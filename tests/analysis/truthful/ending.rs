@@ -341,7 +341,7 @@ fn a_client_that_stays_on_a_replica_is_named_at_the_end() {
         library = 'ioredis'
         rate = 10
         endpoint = { moves-after = '1s', closes-connections = false }";
-    assert_report_has(text, &["the servers accept writes, but writes from web get READONLY."]);
+    assert_report_has(text, &["servers accept writes, but writes from web get READONLY."]);
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn prints_each_fault_and_failover_once() {
             " replaced n1 (outage: ",
             "n1 starts",
             "Served ",
-            "At the end, clients can write",
+            "At the end, servers accept writes",
         ];
         assert_eq!(lines.len(), wanted.len(), "{text}");
         assert!(lines.iter().zip(wanted).all(|(line, part)| line.contains(part)), "{text}");

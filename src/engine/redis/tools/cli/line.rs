@@ -225,6 +225,11 @@ pub fn has_subcommand(words: &[String]) -> bool {
     words.iter().any(|word| word == "--cluster")
 }
 
+/// Returns the word after `--cluster`.
+pub fn subcommand<S: AsRef<str>>(words: impl IntoIterator<Item = S>) -> Option<S> {
+    words.into_iter().skip_while(|word| word.as_ref() != "--cluster").nth(1)
+}
+
 fn operation(name: &str, args: &[String]) -> Result<Operation, Error> {
     if !NAMES.contains(&name) {
         let names = NAMES.join(", ");

@@ -40,7 +40,7 @@ mod tool;
 
 pub use allocate::master_range;
 pub use command::{DEFAULT_PORT, Invocation, Redirect};
-pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand};
+pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand, subcommand};
 pub use load::connect_error;
 
 use std::sync::Arc;
