@@ -26,7 +26,7 @@ fn a_second_fault_of_a_master_does_not_restart_the_clock() {
 
 #[test]
 fn a_quick_handover_is_no_outage() {
-    assert_eq!(seconds("run handover-then-kill.toml"), [(15, Some(19))]);
+    assert_eq!(seconds("run handover-then-kill.toml"), [(15, Some(20))]);
 }
 
 #[test]

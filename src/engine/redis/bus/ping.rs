@@ -22,10 +22,9 @@ impl Bus {
         }
     }
 
-    /// Sends a heartbeat on the given link. A PING starts the failure timer for the receiver.
+    /// Sends a heartbeat on the given link. A PING on an outbound link starts the failure timer.
     ///
     /// redis: clusterSendPing @7.0.15
-    /// deviates: the PING that answers MFSTART on an inbound link starts the timer, too.
     pub(super) fn send_ping_on(
         &mut self,
         cx: &mut Cx<'_>,
@@ -36,6 +35,7 @@ impl Bus {
     ) {
         if let Some(node) = receiver
             && kind == Kind::Ping
+            && self.row(node).link == Some(link)
         {
             let ping_sent = Some(cx.now.into());
             self.nodes.set_heartbeat(node, Heartbeat { ping_sent, ..self.nodes.heartbeat(node) });
