@@ -72,7 +72,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
     user.wait(1.0);
     user.enter("kill n1 n2");
     user.wait(7.0).sees("advise what to do").enter("advise");
-    user.sees("Clients cannot write").sees("too few nodes agree that the master has");
+    user.sees("Clients cannot write").sees("too few nodes agree that the master");
     user.sees("Without a repair, it does not recover").sees("Do not start n1");
     let (typed, lost) = follow_plan(&mut user);
     assert!(typed.iter().any(|line| line == "n4> CLUSTER FAILOVER TAKEOVER"), "{typed:?}");

@@ -386,12 +386,12 @@ fn an_incident_ends() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.open("two-clusters").sees("You are called");
     for _ in 0..40 {
-        if user.screen().contains("The end.") {
+        if user.screen().contains("home again") {
             break;
         }
         user.wait(3.0);
     }
-    user.sees("The end.").sees("Cause:").sees("60.0 s");
+    user.sees("home again").sees("Cause:").sees("60.0 s");
     let end = user.screen();
     assert_eq!(user.wait(1.0).screen(), end);
 }

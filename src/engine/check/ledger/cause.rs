@@ -76,7 +76,10 @@ impl Cause {
 
     /// Returns whether a fault or a forced failover loses such writes on sound servers, too.
     pub fn is_price_of_a_fault(self) -> bool {
-        !matches!(self, Cause::Superseded | Cause::LeftBehind | Cause::Unexplained)
+        !matches!(
+            self,
+            Cause::Superseded | Cause::LeftBehind | Cause::PromotedWithoutData | Cause::Unexplained
+        )
     }
 
     /// Returns the name that people read.
