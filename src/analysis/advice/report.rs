@@ -193,7 +193,10 @@ impl Advice {
 }
 
 pub(crate) fn no_remedy() -> String {
-    tr!("No safe repair for this state was found.", "没有找到能安全修复当前状态的办法。")
+    tr!(
+        "Slotscope knows no safe repair for this state.",
+        "Slotscope 没有能安全修复当前状态的办法。"
+    )
 }
 
 impl RepairPlan {

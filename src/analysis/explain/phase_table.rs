@@ -44,7 +44,7 @@ impl Recap {
             });
         }
         if let Some(length) = self.aftermath() {
-            let note = tr!("clients still cannot write", "客户端仍无法写入");
+            let note = tr!("until the outage ends", "直到中断结束");
             rows.push(PhaseRow { name: tr!("after promotion", "提升之后"), length, note });
         }
         rows.extend(self.first_write_row());

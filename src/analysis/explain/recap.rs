@@ -79,6 +79,11 @@ impl Recap {
             cause.reason == Reason::Refuses(Refusal::ClusterDown)
                 && Some(span.from + MIN_OUTAGE) < times.failed
         });
+        // The trace names no client whose writes have only waited. With WAIT, they may also fail.
+        let is_unnamed = w.apps().any(|app| app.spec().wait.is_none());
+        if self.has_first_write && !times.is_planned() && is_unnamed {
+            self.client.get_or_insert_with(|| tr!("a client", "客户端"));
+        }
         if self.client.is_none() {
             // The outage may have ended because the old master came back.
             let successor = self.successor.as_ref().and_then(|name| w.host(name));

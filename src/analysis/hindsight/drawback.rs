@@ -98,8 +98,12 @@ impl PairedRuns<'_> {
                 Occasion::Drill(fault) => fault.is_brief,
                 other => matches!(other, Occasion::Pause(_)),
             },
-            // The latency of a stuck client leaves out its writes, which are the slow requests.
-            HarmKind::Latency => self.gain != Some(HarmKind::StuckClient),
+            // Latency leaves out the requests that fail, so the same ones have to succeed.
+            HarmKind::Latency => {
+                let mut downtimes = self.amounts(HarmKind::Downtime).into_iter();
+                self.gain != Some(HarmKind::StuckClient)
+                    && !downtimes.any(|(before, after)| is_reduced(after, before))
+            }
             _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
         })
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::drawback::{Occasion, PairedRuns};
 use super::vetting::Vetting;
-use super::words::{differ, figures, has_figure, hidden_gap};
+use super::words::{differ, figures, hidden_gap};
 use super::{Change, Help, Hindsight, Original};
 use crate::scenario::Directives;
 use engine::rerun::gain::{Differences, is_reduced};
@@ -270,10 +270,8 @@ impl ChangeSearch {
             occasion: Occasion::OtherSeeds,
         }
         .drawbacks();
-        let mut drawbacks = [&own[..], &usual].concat();
+        let drawbacks = [own, usual].concat();
         let increases = drawbacks.iter().map(|drawback| drawback.kind).min();
-        drawbacks
-            .retain(|it| !(has_figure(it.kind) && own.iter().any(|rise| rise.kind == it.kind)));
         let mut help = Help { change, run, gain, increases, drawbacks: BTreeMap::new() };
         help.add_drawbacks(drawbacks);
         self.found.helps.push(help);

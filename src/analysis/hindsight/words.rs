@@ -45,11 +45,6 @@ pub(crate) fn hidden_gap(original: &Rerun, changed: &Rerun) -> Option<String> {
     None
 }
 
-/// Returns whether the [`figures`] of a run show this harm.
-pub(crate) fn has_figure(kind: HarmKind) -> bool {
-    matches!(kind, HarmKind::LostWrites | HarmKind::Downtime | HarmKind::StuckClient)
-}
-
 /// Compares one harm with and without a change.
 pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> String {
     let (before, after) = (&original.harm, &changed.harm);
@@ -67,7 +62,7 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
             )
         }
         HarmKind::NoRecovery if !before.amount(measured).is_open => {
-            tr!("Enough replicas are left for WAIT", "剩下的从节点足够 WAIT 使用")
+            tr!("No writes keep failing on WAIT", "不再有写入因 WAIT 而一直失败")
         }
         HarmKind::NoRecovery => {
             tr!("Writes recover. Downtime: {new}", "写入得以恢复，累计不可用 {new}")
@@ -129,13 +124,18 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
         HarmKind::Downtime | HarmKind::Slots => {
             tr!("{new} of downtime, not {old}", "累计不可用 {new}（原为 {old}）")
         }
+        // The gap in the table is the one figure for this.
+        HarmKind::StuckClient if matches!(occasion, Occasion::OwnSeed) => {
+            tr!("a client is stuck for longer", "有客户端卡住更久")
+        }
         HarmKind::StuckClient => tr!("a client cannot write for {new}", "客户端 {new} 无法写入"),
         HarmKind::OutOfSync => tr!("a replica is out of sync for {new}", "从节点 {new} 不同步"),
         HarmKind::Failovers => tr!("a needless failover", "多一次不必要的故障转移"),
         HarmKind::Latency => {
+            let more = Dur(after.value - before.value).readable();
             return tr!(
-                "Drawback: a request takes {new}, not {old}.",
-                "副作用：每个请求用时 {new}（原为 {old}）。"
+                "Drawback: a request takes {more} longer.",
+                "副作用：每个请求多用 {more}。"
             );
         }
     };

@@ -210,7 +210,10 @@ fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTim
         return;
     }
     let time = since_formed(w, moment).readable();
-    report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
+    report.heading(tr!(
+        "What holds up the failover just before {time}:",
+        "{time} 之前阻碍故障转移的原因："
+    ));
     for cause in causes {
         report.item(cause);
     }

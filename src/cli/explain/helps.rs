@@ -1,7 +1,7 @@
 //! The table of the changes that were tried on the run.
 
 use crate::analysis::hindsight::words::{amount_text, comparison, drawback_sentences};
-use crate::analysis::hindsight::words::{figures, gain_text, has_figure, hidden_gap};
+use crate::analysis::hindsight::words::{figures, gain_text, hidden_gap};
 use crate::analysis::hindsight::{Change, Hindsight};
 use crate::support::files::shell_quote;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
@@ -103,7 +103,7 @@ fn row(change: Cell, run: &Rerun, original: &Rerun) -> [Cell; 4] {
 fn has_column(kind: HarmKind, runs: &[&Rerun]) -> bool {
     match kind {
         HarmKind::NoRecovery => runs.iter().any(|run| run.harm.amount(HarmKind::Downtime).is_open),
-        _ => has_figure(kind),
+        _ => matches!(kind, HarmKind::LostWrites | HarmKind::Downtime | HarmKind::StuckClient),
     }
 }
 

@@ -12,7 +12,7 @@ const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/incide
 const OUTAGE: &str = "At the end, clients cannot write";
 const STUCK: &str = "it does not recover";
 const RECOVERS: &str = "it accepts writes again";
-const NO_REMEDY: &str = "No safe repair";
+const NO_REMEDY: &str = "no safe repair";
 const NO_LOSS: &str = "No write is lost";
 
 struct Incident {

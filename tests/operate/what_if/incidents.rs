@@ -53,7 +53,7 @@ const PLANNED: &[Incident] = &[
     plan("sentinel/oom.txt", &["Clients cannot write.", "out of memory"]),
     plan(
         "sentinel/priority.txt",
-        &["replica-priority 0", "Do not start", "No safe repair", "above 0"],
+        &["replica-priority 0", "Do not start", "no safe repair", "above 0"],
     ),
     plan(
         "sentinel/no-quorum.txt",
@@ -70,7 +70,7 @@ const PLANNED: &[Incident] = &[
     plan("sentinel/frozen.txt", &["unless the plan is impossible", "2. Resume 10.40.2.11"]),
     plan(
         "sentinel/empty-replica.txt",
-        &["up 0 never linked", "It may promote 10.40.2.12", "No safe repair"],
+        &["up 0 never linked", "It may promote 10.40.2.12", "no safe repair"],
     ),
     plan(
         "sentinel/stale-replicas.txt",

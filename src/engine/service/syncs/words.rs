@@ -24,8 +24,8 @@ impl SyncCause {
                 "从节点不知道自己上次同步到了哪里",
             ),
             SyncCause::OtherHistory => localized(
-                "the master could not tell what the replica was missing",
-                "主节点无法判断从节点缺了哪些数据",
+                "the master did not have the history that the replica wanted to continue",
+                "主节点没有从节点想要接续的那段复制历史",
             ),
             SyncCause::Backlog => localized(
                 "the master's backlog did not hold all that the replica had missed",
