@@ -72,7 +72,9 @@ impl Recap {
         else {
             return;
         };
-        let Some(outage) = account.outage_of(master, began, promoted) else { return };
+        let outage = account.outage_of(master, began, promoted);
+        self.is_cluster_down &= outage.is_some();
+        let Some(outage) = outage else { return };
         self.outage = Some(outage.span);
         // A cluster without a majority has refused writes before FAIL.
         self.is_cluster_down &= !outage.causes.iter().any(|(cause, span)| {

@@ -94,6 +94,8 @@ impl PairedRuns<'_> {
             // can also leave a client waiting as long as before, which then counts as stuck.
             HarmKind::Slots => false,
             HarmKind::StuckClient if self.shortens_outage() => false,
+            // Nothing is worse than a client that stays stuck anyway.
+            HarmKind::StuckClient if self.before.iter().all(|it| it.amount(kind).is_open) => false,
             HarmKind::Failovers => match self.occasion {
                 Occasion::Drill(fault) => fault.is_brief,
                 other => matches!(other, Occasion::Pause(_)),

@@ -62,7 +62,7 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
             )
         }
         HarmKind::NoRecovery if !before.amount(measured).is_open => {
-            tr!("No writes keep failing on WAIT", "不再有写入因 WAIT 而一直失败")
+            tr!("WAIT no longer fails at the end", "结束时 WAIT 不再失败")
         }
         HarmKind::NoRecovery => {
             tr!("Writes recover. Downtime: {new}", "写入得以恢复，累计不可用 {new}")
@@ -128,7 +128,9 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
         HarmKind::StuckClient if matches!(occasion, Occasion::OwnSeed) => {
             tr!("a client is stuck for longer", "有客户端卡住更久")
         }
-        HarmKind::StuckClient => tr!("a client cannot write for {new}", "客户端 {new} 无法写入"),
+        HarmKind::StuckClient => {
+            tr!("a client is stuck for {new}, not {old}", "客户端卡住 {new}（原为 {old}）")
+        }
         HarmKind::OutOfSync => tr!("a replica is out of sync for {new}", "从节点 {new} 不同步"),
         HarmKind::Failovers => tr!("a needless failover", "多一次不必要的故障转移"),
         HarmKind::Latency => {

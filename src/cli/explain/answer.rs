@@ -31,7 +31,7 @@ const MAX_REMARKS: usize = 2;
 pub(super) enum StorySize {
     Full,
     WithoutPhases,
-    /// Without the table of outages and the remarks, too.
+    /// Without the table of outages, the remarks and the sentences about replication, too.
     Minimal,
 }
 
@@ -76,7 +76,7 @@ pub(super) fn add(
         _ => {}
     }
     report.blank();
-    add_consequences(report, w, summary);
+    add_consequences(report, w, summary, size);
 }
 
 /// Says what happened and, after a single clean failover, what took the longest.
@@ -89,10 +89,10 @@ fn history(w: &World, summary: &Summary) -> String {
 }
 
 /// Adds what the run meant for the clients and their data.
-fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
+fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: StorySize) {
     outages::add_clients(report, w, summary);
     let experience = Experience::of(w);
-    if let Some(headline) = summary.headline(w) {
+    if let Some(headline) = summary.headline(w).filter(|_| size != StorySize::Minimal) {
         for sentence in experience.sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }

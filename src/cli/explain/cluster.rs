@@ -2,11 +2,11 @@
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::analysis::explain::{self, Ballot, Failover};
-use crate::scenario::Scenario;
 use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use engine::base::{Id as _, Lang, SimTime, tr};
+use engine::rerun::first_master;
 use engine::trace::text::{denied_in, headline_in};
-use engine::trace::{Event, Fact, FailoverKind, Level};
+use engine::trace::{Event, Fact, FailoverKind};
 use engine::world::World;
 
 pub(super) fn add(report: &mut Report, w: &World) {
@@ -34,12 +34,10 @@ pub(super) fn add(report: &mut Report, w: &World) {
 }
 
 /// Says which master `redis-cli` has given each replica.
-pub(super) fn add_replica_assignments(report: &mut Report, scenario: &Scenario) {
-    let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
-    w.run_until_formed();
+pub(super) fn add_replica_assignments(report: &mut Report, w: &World) {
     let mut pairs = Vec::new();
     for replica in w.node_hosts() {
-        let Some(master) = w.followed_by(replica) else { continue };
+        let Some(master) = first_master(w, replica) else { continue };
         let [replica, master] = [replica, master].map(|host| w.names.host_name(host));
         pairs.push(tr!("{replica} follows {master}", "{replica} 跟随 {master}"));
     }

@@ -38,7 +38,7 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         }
     }
     if !others.is_empty() && max_rows > helps.len() {
-        let caveat = tr!("Worse, or unconfirmed by other seeds:", "更糟，或未经其他种子证实：");
+        let caveat = tr!("No gain confirmed by other seeds:", "其他种子未证实有效：");
         table.row([Cell::new(Tone::Dim, caveat)]);
     }
     for (change, run, rise) in others.iter().take(max_rows.saturating_sub(helps.len())) {

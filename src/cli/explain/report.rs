@@ -78,9 +78,14 @@ pub(super) fn with_findings(
             report.blank();
             rehearsed.add_to(&mut report, &run.ending, plan);
         }
+        report.blank();
+        notes::add_notes(&mut report, run.scenario);
+        let without_footer = report.clone();
         add_footer(&mut report, args, run, summary, found);
-        if report.is_verbose() || plan == PlanSize::Sentence || report.height() <= MAX_LINES {
+        if report.is_verbose() || report.height() <= MAX_LINES {
             return report;
+        } else if plan == PlanSize::Sentence {
+            return without_footer;
         }
         if max_rows > 0 {
             max_rows -= 1;
@@ -110,10 +115,8 @@ fn add_footer(
 ) {
     let scenario = run.scenario;
     let rehearsed = found.rehearsed.as_ref();
-    report.blank();
-    notes::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {
-        cluster::add_replica_assignments(report, scenario);
+        cluster::add_replica_assignments(report, run.world);
     }
     if report.is_verbose() {
         report.aside(notes::title(scenario, scenario.seed));

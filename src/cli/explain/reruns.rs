@@ -183,7 +183,7 @@ fn outcome_text(w: &World, readiness: Readiness) -> String {
         }
         Readiness::NoNewClients { .. } => NO_NEW_CLIENTS.to_string(),
         Readiness::LosesData { .. } => {
-            tr!("its successor would lack the latest writes", "接替者会缺少最近的写入")
+            tr!("its successor would lack some or all of its writes", "接替者会缺少部分或全部写入")
         }
         Readiness::NoRecovery if w.apps().any(|app| app.spec().wait.is_some()) => tr!(
             "writes would keep failing, at least those with WAIT",
