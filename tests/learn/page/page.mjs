@@ -425,7 +425,7 @@ step("a challenge is ticked off, and the faults are replayed with a change", asy
   await other.close();
 
   await pressKeys(page, "2");
-  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Outage/);
+  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Downtime/);
   assert.match(await labelOf(page, "n4"), /master/);
   await buttonNamed(page, "Back to your own run").click();
   await goToSecond(page, 5);
