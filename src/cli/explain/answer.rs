@@ -92,7 +92,9 @@ fn history(w: &World, summary: &Summary) -> String {
 fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: StorySize) {
     outages::add_clients(report, w, summary);
     let experience = Experience::of(w);
-    if let Some(headline) = summary.headline(w).filter(|_| size != StorySize::Minimal) {
+    if size != StorySize::Minimal
+        && let Some(headline) = summary.headline(w)
+    {
         for sentence in experience.sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }
