@@ -18,25 +18,11 @@ use engine::world::plan::NodeSpec;
 const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
 /// The longest run of free ports that is searched for.
 const MAX_PORTS: usize = 1000;
-/// The number of extra candidates, because ports that are in use leave gaps among them.
-const SPARE_PORTS: usize = 100;
 
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
 pub(crate) fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
-    let count = count.clamp(1, MAX_PORTS);
-    let Ports(candidates) = &Ports::free(2 * count + SPARE_PORTS)?;
-    for ports in candidates.windows(count) {
-        if are_consecutive(ports) && !ports.iter().any(|&port| is_in_use(port, ips)) {
-            return Ok(ports[0]);
-        }
-    }
-    Err(error!("cannot find {count} consecutive free ports", "找不到 {count} 个连续的空闲端口"))
-}
-
-/// Expects ports in ascending order.
-fn are_consecutive(ports: &[u16]) -> bool {
-    let (Some(&first), Some(&last)) = (ports.first(), ports.last()) else { return false };
-    usize::from(first) + ports.len() - 1 == usize::from(last)
+    let ports = Ports::consecutive(count.clamp(1, MAX_PORTS), |port| !is_in_use(port, ips))?;
+    Ok(ports.numbers[0])
 }
 
 fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {

@@ -143,10 +143,9 @@ fn add_files(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn a_pipe_gives_the_same_result_as_a_file() {
-    let ports = Ports::free(40).expect("free ports");
-    let row = ports.0.windows(6).find(|row| row[5] - row[0] == 5).expect("free ports in a row");
+    let ports = Ports::consecutive(6, |_| true).expect("free ports");
     for (name, text, rest, code) in SAMPLES {
-        let rest = rest.replace("PORT", &row[0].to_string());
+        let rest = rest.replace("PORT", &ports.numbers[0].to_string());
         for (file, pipes) in FEEDS {
             let wanted = results(name, text, &rest, &file);
             assert_eq!(wanted.code, Some(code), "{name} {rest}: {}", wanted.printed);

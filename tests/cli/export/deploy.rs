@@ -15,13 +15,6 @@ use crate::verify::virtual_time::{Server, servers};
 /// Contains every character that a shell, redis.conf or sentinel.conf could misinterpret.
 const PASSWORD: &str = r#"it's "a" $HOME `b` \n #1"#;
 
-/// Returns the first of `count` consecutive free ports, with the reservation that keeps them free.
-fn free_port_range(count: usize) -> (u16, Ports) {
-    let ports = Ports::free(200).expect("free ports");
-    let row = ports.0.windows(count).find(|w| usize::from(w[count - 1] - w[0]) == count - 1);
-    (row.expect("free ports in a row")[0], ports)
-}
-
 /// A deployment of real servers, stopped on drop.
 struct Deployment {
     dir: tempfile::TempDir,
@@ -32,7 +25,8 @@ impl Deployment {
     /// Exports a scenario. In the texts, PASSWORD is replaced by the password and PORT by the first
     /// of `count` ports. Three sentinels get `sentinel_conf` and the last three ports.
     fn export(scenario: &str, sentinel_conf: &str, count: u16) -> (Deployment, String) {
-        let (port, ports) = free_port_range(usize::from(count));
+        let ports = Ports::consecutive(count.into(), |_| true).expect("free ports");
+        let port = ports.numbers[0];
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("scenario.toml");
         let text = scenario

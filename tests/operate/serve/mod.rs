@@ -42,16 +42,10 @@ impl Served {
 
     /// `node_words` returns the arguments that make the first node listen on a port.
     fn with(words: &[&str], node_words: impl Fn(u16) -> Vec<String>) -> Served {
-        let ports = Ports::free(40).expect("free ports");
+        let ports = Ports::consecutive(12, |_| true).expect("free ports");
         // The nodes use the first ports, the control port is the last one.
-        let row = ports
-            .0
-            .windows(12)
-            .find(|row| row[11] - row[0] == 11)
-            .expect("free ports in a row")
-            .to_vec();
-        let port = row[0];
-        let control = row[11];
+        let port = ports.numbers[0];
+        let control = ports.numbers[11];
         let stderr = tempfile::NamedTempFile::new().expect("a file");
         let mut program = program(["serve", "--control", &control.to_string()])
             .args(node_words(port))

@@ -24,11 +24,11 @@ impl Installation {
         let dir = tempfile::tempdir().expect("a folder");
         let (_, printed) = slotscope(["serve".as_ref(), "--install-shims".as_ref(), dir.path()]);
         assert!(printed.contains("export PATH="), "{printed}");
-        Installation { dir, ports: Ports::free(12).expect("free ports") }
+        Installation { dir, ports: Ports::consecutive(12, |_| true).expect("free ports") }
     }
 
     fn port(&self) -> u16 {
-        self.ports.0[0]
+        self.ports.numbers[0]
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -350,7 +350,7 @@ maxclients 99
 fn a_sentinel_notes_that_its_scripts_are_not_run() {
     let shims = Installation::new();
     let port = shims.port();
-    let master = shims.ports.0[1];
+    let master = shims.ports.numbers[1];
     let conf = format!(
         "
 port {port}

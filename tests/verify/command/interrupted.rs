@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -47,13 +47,13 @@ fn wait_for_servers(dir: &Path, count: usize) {
     panic!("{} servers run, not {count}", count_processes_in(dir));
 }
 
-/// Starts `verify` with a scenario whose servers keep their files below `dir`.
-fn verify_within(dir: &Path, scenario: &str, more: &[&str]) -> Child {
+/// Returns `verify` with a scenario whose servers keep their files below `dir`.
+fn verify_within(dir: &Path, scenario: &str, more: &[&str]) -> Command {
     let file = dir.join("scenario.toml");
     std::fs::write(&file, scenario).expect("a file");
     let mut command = program(["verify", "--jobs", "1", "--simulated", "1"]);
     command.arg(file).args(more).env("TMPDIR", dir);
-    command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("slotscope runs")
+    command
 }
 
 /// Returns a scenario in which one of two servers is paused until `end`.
@@ -85,7 +85,8 @@ fn a_stopped_run_has_no_verdict() {
     require_redis();
     for signal in [Signal::INT, Signal::TERM] {
         let dir = tempfile::tempdir().expect("a folder");
-        let run = verify_within(dir.path(), &paused_until("300ms"), &["--trials", "10000"]);
+        let mut command = verify_within(dir.path(), &paused_until("300ms"), &["--trials", "10000"]);
+        let run = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it runs");
         // Each trial has its own folder, so a second one shows that the first trial is over.
         let mut seen = BTreeSet::new();
         for _ in 0..6000 {
@@ -125,7 +126,9 @@ fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
     require_redis();
     let dir = tempfile::tempdir().expect("a folder");
     let within = dir.path().canonicalize().expect("a path");
-    let start = || verify_within(&within, &paused_until("10m"), &["--trials", "1"]);
+    // If a run ends early, its error is in the output of the tests.
+    let mut command = verify_within(&within, &paused_until("10m"), &["--trials", "1"]);
+    let mut start = || command.spawn().expect("it runs");
     let mut live = start();
     wait_for_servers(&within, 2);
     let of_live_run = scratch_folders(&within);

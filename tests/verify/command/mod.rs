@@ -154,9 +154,22 @@ fn assert_both_sides_lose(scenario: &str, writes: RangeInclusive<f64>) {
 fn uses_only_the_given_ports() {
     require_redis();
     // One of the six ports is taken, and the trial must not look for another one.
-    let reserved = Ports::free(1).expect("a port");
-    let port = reserved.0[0];
+    let reserved = Ports::consecutive(6, |_| true).expect("free ports");
+    let port = reserved.numbers[0];
     let _taken = std::net::TcpListener::bind(("127.0.0.1", port)).expect("a free port");
+    drop(reserved);
+    let line = format!("verify cluster-kill --trials 1 --simulated 1 --ports {port}..{}", port + 5);
+    let (code, text) = slotscope(line.split(' '));
+    assert_eq!(code, Some(2), "{text}");
+    assert!(text.contains(&format!("no 6 free ports between {port}")), "{text}");
+}
+
+#[test]
+#[ignore = "needs Redis: .ci/run servers"]
+fn leaves_the_ports_of_another_run_alone_before_its_servers_listen() {
+    require_redis();
+    let reserved = Ports::consecutive(6, |_| true).expect("free ports");
+    let port = reserved.numbers[0];
     let line = format!("verify cluster-kill --trials 1 --simulated 1 --ports {port}..{}", port + 5);
     let (code, text) = slotscope(line.split(' '));
     assert_eq!(code, Some(2), "{text}");

@@ -106,7 +106,7 @@ pub fn real(
     stop: &AtomicBool,
 ) -> Result<TrialRow, Error> {
     let ports = Ports::free(subject.plan.nodes.len())?;
-    let plan = placed_with_writers(&subject.plan, &ports.0);
+    let plan = placed_with_writers(&subject.plan, &ports.numbers);
     let mut homes = homes(&plan, seed);
     let proxy = proxy::is_needed(&plan).then(|| Proxy::start(&plan, &mut homes)).transpose()?;
     let mut servers = Servers::new(&plan, &homes)?;

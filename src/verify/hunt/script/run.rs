@@ -59,7 +59,7 @@ fn run_once(
     let dir = Scratch::new(false)?;
     let file = dir.path().join("reproduce.sh");
     let output_file = dir.path().join("said.txt");
-    replace_without_sync(&file, script(scenario, broken, &ports.0).text.as_bytes())?;
+    replace_without_sync(&file, script(scenario, broken, &ports.numbers).text.as_bytes())?;
     let out = File::create(&output_file).map_err(|e| e.to_string())?;
     let mut command = Command::new("sh");
     command.arg(&file).arg(server).arg(dir.path()).stdin(Stdio::null());
