@@ -9,7 +9,7 @@ pub(crate) use super::impact::{
     stuck_sentence, why_on_replica, why_stuck,
 };
 use crate::support::report::{abbreviated_names, counted};
-use engine::base::tr;
+use engine::base::{Dur, tr};
 use engine::service::{Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
@@ -19,22 +19,24 @@ const MAX_REASONS: usize = 3;
 
 /// Says what caused an outage, where there is no room for the time of each cause.
 pub(crate) fn story(w: &World, outage: &Outage) -> String {
-    let mut all: Vec<Ground> = Vec::new();
+    let mut all: Vec<(Ground, Dur)> = Vec::new();
     for new in grounds(w, outage) {
-        let is_same = |it: &&mut Ground| {
-            let is_together = new.span.from.since(it.span.from) * 5 <= outage.span.length();
-            it.is_like(&new) && (is_together || !it.masters.is_disjoint(&new.masters))
-        };
-        match all.iter_mut().find(is_same) {
-            Some(known) => known.masters.extend(new.masters),
-            None => all.push(new),
+        let length = new.span.length();
+        let recurs = |it: &Ground| !it.masters.is_disjoint(&new.masters);
+        let is_near = |it: &Ground| new.span.from.since(it.span.from) * 5 <= outage.span.length();
+        match all.iter_mut().find(|(it, _)| it.is_like(&new) && (recurs(it) || is_near(it))) {
+            Some((known, total)) => {
+                *total = if recurs(known) { *total + length } else { length.max(*total) };
+                known.masters.extend(new.masters);
+            }
+            None => all.push((new, length)),
         }
     }
     let left_out = all.len().saturating_sub(MAX_REASONS);
-    all.sort_by_key(|ground| Reverse(ground.span.length()));
+    all.sort_by_key(|&(_, total)| Reverse(total));
     all.truncate(MAX_REASONS);
-    all.sort_by_key(|ground| ground.span.from);
-    let mut clauses = Vec::from_iter(all.iter().map(|it| describe_ground(w, outage, it)));
+    all.sort_by_key(|(ground, _)| ground.span.from);
+    let mut clauses = Vec::from_iter(all.iter().map(|(it, _)| describe_ground(w, outage, it)));
     if left_out > 0 {
         let others = counted(left_out, "other cause", "个原因");
         clauses.push(tr!("and {others}", "另有 {others}"));
@@ -167,5 +169,25 @@ fn describe_refusal(refusal: Refusal, masters: &str, was: &str) -> String {
                 "{masters} 认为集群不可用（{code}）"
             )
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use engine::{service::Account, trace::Level};
+
+    #[test]
+    fn two_short_pauses_of_a_master_outweigh_a_longer_one() {
+        let mut text = "title = 't'\nend = '50s'\n[cluster]\nmasters = 4\n".to_string();
+        text += "form = 'settled'\nconfig.cluster-node-timeout = 60000\n";
+        for (node, at, length) in [(2, 1, 10), (3, 10, 11), (4, 20, 17), (1, 29, 6), (1, 36, 6)] {
+            text += &format!("[[step]]\nat = '{at}s'\ndo.pause = 'n{node}'\nfor = '{length}s'\n");
+        }
+        let scenario = crate::scenario::parse("t", &text, "".as_ref()).unwrap();
+        let w = scenario.run(1, Level::Headline).world;
+        assert_eq!(
+            super::story(&w, &Account::of(&w).outages[0]),
+            "n3 was frozen; n4 was frozen; n1 was frozen; and 1 other cause"
+        );
     }
 }
