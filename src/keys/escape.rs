@@ -9,10 +9,20 @@ use crate::support::files::acts;
 /// Spreadsheets for East Asia also read the full-width ones.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
+/// The bytes that are never escaped after the first: visible ASCII, but not `;` and `\`.
+const IS_PLAIN: [bool; 256] = {
+    let mut table = [false; 256];
+    let mut byte = b'!';
+    while byte <= b'~' {
+        table[byte as usize] = byte != b';' && byte != b'\\';
+        byte += 1;
+    }
+    table
+};
+
 /// Returns UTF-8.
 pub fn escape(key: &[u8]) -> Cow<'_, [u8]> {
-    // All visible characters of ASCII, except for the semicolon and the backslash.
-    if key.iter().all(|byte| matches!(byte, b'!'..=b':' | b'<'..=b'[' | b']'..=b'~'))
+    if key.iter().all(|&byte| IS_PLAIN[usize::from(byte)])
         && key.first().is_none_or(|&first| !FORMULA_STARTS.contains(&first.into()))
     {
         return key.into();
