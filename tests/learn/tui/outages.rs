@@ -71,7 +71,7 @@ fn assert_same_outages(name: &str) {
         let Some(to) = to else { continue };
         let after = screen_at(&mut model, to.0 / 1000 + 1);
         // A scenario's narration takes the place of the caption.
-        let figures = ["again after", "replaced"].map(|words| {
+        let figures = ["again after", "after an outage of", "replaced"].map(|words| {
             after.lines().any(|row| row.contains(words) && row.contains(&length.rounded()))
         });
         assert!(figures.contains(&true), "{name}: no outage of {length}\n{after}");
