@@ -146,6 +146,8 @@ export function controlSteps(step, home) {
     const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&t=9`, phone);
     assert.equal(await signAfter(page, "#hosts"), "");
     await page.keyboard.type("n2> GET a\n");
+    // Each part of the reply scrolls the cards back to the top.
+    await page.locator(".reply", { hasText: /nil|CLUSTERDOWN/ }).waitFor({ state: "attached" });
     assert.equal(await signAfter(page, "#hosts"), "↓ scroll for more");
     await page.locator(".actor.client").first().evaluate((card) => card.scrollIntoView());
     assert.equal(await signAfter(page, "#hosts"), "");
