@@ -87,6 +87,7 @@ impl Drop for Claim {
 ///
 /// # Errors
 /// The deployment does not start.
+#[cfg_attr(not(unix), allow(dead_code, reason = "only the shims call it"))]
 pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Address, Error> {
     let fail = |e: io::Error| path_error(dir, &e);
     create_private_dir(dir).map_err(fail)?;

@@ -26,8 +26,7 @@ use engine::trace::{Fact, HostId, log::Logger};
 use engine::world::plan::{Action, NodeSpec, Plan};
 
 #[cfg(unix)]
-pub(crate) use conf::loopback_address;
-pub use conf::read_conf;
+pub(crate) use conf::{loopback_address, read_conf};
 
 /// Maximum number of running `redis-server` and `redis-sentinel` programs.
 pub const MOST_PROGRAMS: usize = 250;
