@@ -11,8 +11,8 @@ use crate::keys::{
     braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
 };
 use crate::lab::report::rows::without_formula;
-use crate::slot::{SLOTS, TagRule, hash_tag, key_slot};
-use crate::support::files::table::{io_error, write_row};
+use crate::slot::{SLOTS, TagRule, hash_tag, key_slot, key_slots};
+use crate::support::files::table::write_row;
 use crate::support::report::{Column, Report, Table, Tone};
 use engine::base::{Error, Localized, localized, tr};
 
@@ -130,15 +130,16 @@ pub fn print_csv(
         let mut table = csv::Writer::from_writer(out);
         write_row(&mut table, ["key", "slot", "owner"])?;
         let mut digits = itoa::Buffer::new();
-        let mut row = csv::ByteRecord::new();
         for batch in batches {
-            for key in batch.keys().iter() {
-                let slot = key_slot(key);
-                row.clear();
-                row.push_field(&escape(key));
-                row.push_field(digits.format(slot).as_bytes());
-                row.push_field(owners[usize::from(slot)].as_bytes());
-                table.write_byte_record(&row).map_err(io_error)?;
+            let keys = batch.keys();
+            let mut slots = vec![0; keys.len()];
+            key_slots(&keys, &mut slots);
+            for (key, slot) in keys.iter().zip(slots) {
+                let owner = &owners[usize::from(slot)];
+                write_row(
+                    &mut table,
+                    [&escape(key), digits.format(slot).as_bytes(), owner.as_bytes()],
+                )?;
             }
         }
         table.flush()

@@ -68,9 +68,7 @@ impl BatchCounter {
             self.counted.tally.add(slot, Load { keys: 1, bytes: u64::from(end - start) });
         }
         if let Some(feed) = &self.counted.feed {
-            for key in keys.iter() {
-                feed.add(key);
-            }
+            feed.add(keys.iter());
         }
         self.count_tags(block, first as usize, last as usize);
         if !block[first as usize..last as usize].is_ascii() {

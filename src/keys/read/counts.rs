@@ -66,7 +66,7 @@ impl KeyCounts {
         self.has_value_sizes |= load.bytes > load.keys.saturating_mul(key.len() as u64);
         self.odd_keys.add(key);
         if let Some(feed) = &self.feed {
-            feed.add(key);
+            feed.add([key]);
         }
         if let TagRule::Tag { start, end } = TagRule::of(key) {
             self.tags.add(&key[start..end], slot, load);

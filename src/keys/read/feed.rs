@@ -25,9 +25,11 @@ impl KeyFeed {
         (KeyFeed(Arc::new(Mutex::new(batch))), receiver)
     }
 
-    pub(super) fn add(&self, key: &[u8]) {
+    pub(super) fn add<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>) {
         let mut batch = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        batch.keys.push(key);
+        for key in keys {
+            batch.keys.push(key);
+        }
         if batch.keys.bytes.len().max(batch.keys.len()) >= BATCH_SIZE {
             batch.send();
         }

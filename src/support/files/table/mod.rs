@@ -144,6 +144,7 @@ impl<R: Read> Rows<R> {
     }
 }
 
+/// Writes a row. Unlike `csv`'s own conversion, the error keeps its kind, such as a broken pipe.
 pub fn write_row(
     table: &mut csv::Writer<impl Write>,
     cells: impl IntoIterator<Item: AsRef<[u8]>>,
@@ -151,8 +152,7 @@ pub fn write_row(
     table.write_record(cells).map_err(io_error)
 }
 
-/// Unlike `csv`'s own conversion, this keeps the kind of the error, such as a broken pipe.
-pub fn io_error(error: csv::Error) -> io::Error {
+fn io_error(error: csv::Error) -> io::Error {
     match error.into_kind() {
         csv::ErrorKind::Io(error) => error,
         other => io::Error::other(format!("{other:?}")),
