@@ -11,10 +11,10 @@ use super::unchecked::Unchecked;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::operate::what_if::evidence::{Evidence, Witness};
+use crate::operate::what_if::instance::Instances;
 use crate::operate::what_if::promotion::HinderedServer;
 use crate::operate::what_if::trouble::{
-    Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Surveyed, Trouble,
-    TroubleJson,
+    Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Trouble, TroubleJson,
 };
 use crate::scenario::mixed_cluster::MixedCluster;
 use crate::scenario::mixes::{Mix, ShardMember, mixes};
@@ -124,7 +124,7 @@ impl CurrentState {
     }
 
     /// Rebuilds the deployment for a survey of these processes.
-    pub fn prepare_survey(&mut self, args: &WhatIfArgs, evidence: &Evidence, all: &[Surveyed<'_>]) {
+    pub fn prepare_survey(&mut self, args: &WhatIfArgs, evidence: &Evidence, all: &impl Instances) {
         let rebuilt = args.format.lang().scope(|| match &self.trouble {
             Some(trouble) => Some(trouble.examiner(evidence)),
             None => self.calm.examiner(evidence),

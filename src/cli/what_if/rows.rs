@@ -5,7 +5,7 @@ use std::fmt::{self, Display};
 use crate::operate::what_if::loss::{ClassReason, Kind, Unit};
 use crate::operate::what_if::outages::{Downtime, Outages};
 use crate::operate::what_if::rearrange::{NEW_HOST, THIRD_HOST};
-use crate::operate::what_if::{Class, sentinels::ASKED};
+use crate::operate::what_if::{Class, instance::ASKED};
 use crate::support::report::{Cell, Column, Table, Tone, counted, grouped};
 use engine::base::{Dur, Localized, localized, tr};
 

@@ -4,8 +4,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::instance::{ASKED, Instance, Instances as _};
 use super::rearrange::USUAL_PRIORITY;
-use super::sentinels::{ASKED, Part, Process, Watch};
+use super::sentinels::{Part, Process, Watch};
 use crate::operate::what_if::evidence::{
     Address, Evidence, Fields, Gap, NumberedRecord, Reading, RecordFlag, Witness,
     missing_replies_error,
@@ -13,6 +14,7 @@ use crate::operate::what_if::evidence::{
 use crate::support::files::lookalike;
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
+use engine::redis::sentinel::max_link_down;
 use engine::redis_output::paste::clean;
 
 /// The default `failover-timeout` in ms.
@@ -23,19 +25,13 @@ pub(crate) const MAX_HELLO_AGE_MS: i64 = 10_000;
 const MIN_HELLO_AGE_MS: i64 = 2500;
 /// The time between two hello messages of a sentinel.
 const HELLO_PERIOD_MS: i64 = 2000;
-/// A replica cannot be promoted if its link to the master had already been down for longer than
-/// this multiple of `down-after-milliseconds` when the sentinel marked the master as down.
-///
-/// redis: sentinel.c sentinelSelectSlave @7.0.15
-const MAX_LINK_DOWN_FACTOR: i64 = 10;
 
 /// Reads the replies to SENTINEL MASTER, REPLICAS and SENTINELS. Of several sentinels, it believes
-/// the first one that has the newest configuration and has given all three replies. Also returns
-/// its address, if the text shows it.
+/// the first one that has the newest configuration and has given all three replies.
 ///
 /// # Errors
 /// Returns every error found, with its line.
-pub(super) fn read(reading: &Reading<'_>) -> Result<(Watch, Option<Address>), Vec<Error>> {
+pub(super) fn read(reading: &Reading<'_>) -> Result<Watch, Vec<Error>> {
     let Reading { name: file, text, evidence, left_out, .. } = reading;
     let mut first_errors = None;
     for Replies { mut records, address } in newest_first(evidence) {
@@ -44,9 +40,8 @@ pub(super) fn read(reading: &Reading<'_>) -> Result<(Watch, Option<Address>), Ve
             Ok(mut watch) => {
                 watch.notes.splice(0..0, evidence.gap.as_ref().map(Gap::describe));
                 watch.notes.extend(left_out.as_ref().map(|lines| lines.to_string()));
-                let remote = address.filter(|address| address.is_remote_ip());
-                watch.add_asked(remote.map(|address| address.host.clone()));
-                return Ok((watch, address.cloned()));
+                watch.add_asked(address);
+                return Ok(watch);
             }
             Err(errors) => first_errors = first_errors.or(Some(errors)),
         }
@@ -341,7 +336,7 @@ impl Watch {
         let stale = part == Part::Replica
             && !is_down(master)
             && record.flag("master-link-status") == Some(false)
-            && link_down_ms > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
+            && link_down_ms > max_link_down(self.down_after_ms, 0);
         if is_unconnected(record) {
             self.notes.push(tr!(
                 "{addr} is `disconnected`, but not marked as down",
@@ -363,14 +358,11 @@ impl Watch {
         }
         let priority = record.count("slave-priority").and_then(|number| number.try_into().ok());
         self.processes.push(Process {
+            instance: Instance { is_down: down, ..Instance::new(addr, get(record, "ip")) },
             part,
-            down,
             priority: priority.unwrap_or(USUAL_PRIORITY),
-            host: get(record, "ip").into(),
-            addr,
             greets,
             stale: stale || part == Part::Replica && is_unconnected(record),
-            ..Process::default()
         });
     }
 
@@ -382,18 +374,21 @@ impl Watch {
 
     /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be
     /// on any host that has no sentinel, or on any host at all if they all have one.
-    fn add_asked(&mut self, ip: Option<String>) {
-        let maybe = if ip.is_some() { Vec::new() } else { self.hosts_for_another_sentinel() };
-        let host = ip.unwrap_or_else(|| ASKED.into());
-        self.processes.push(Process { addr: ASKED.into(), host, maybe, ..Process::default() });
+    fn add_asked(&mut self, address: Option<&Address>) {
+        let mut instance = Instance { alias: address.cloned(), ..Instance::new(ASKED, ASKED) };
+        match address.filter(|address| address.is_remote_ip()) {
+            Some(address) => instance.place.host.clone_from(&address.host),
+            None => instance.maybe = self.hosts_for_another_sentinel(),
+        }
+        self.processes.push(Process { instance, ..Process::default() });
     }
 
     fn hosts_for_another_sentinel(&self) -> Vec<String> {
-        let mut hosts = Vec::from_iter(self.processes.iter().map(|process| process.host.clone()));
+        let mut hosts = Vec::from_iter(self.instances().map(|it| it.place.host.clone()));
         let mut seen = BTreeSet::new();
         hosts.retain(|host| seen.insert(host.clone()));
         let sentinels = self.processes.iter().filter(|process| process.part == Part::Sentinel);
-        let taken = BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.host));
+        let taken = BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.instance.place.host));
         if taken.len() < hosts.len() {
             hosts.retain(|host| !taken.contains(host));
         }

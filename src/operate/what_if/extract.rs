@@ -111,6 +111,7 @@ fn extract(layout: &Layout, shards: &Shards, batch: &Batch<'_>) -> Extract {
 mod tests {
     use proptest::prelude::*;
 
+    use super::super::instance::Instances as _;
     use super::super::layout::tests::ring;
     use super::super::loss::{Class, judge};
     use super::super::shards::tests::layouts;

@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::instance::{Instance, Instances as _};
 use super::layout::{Layout, Member};
 use super::moves::{Deed, Move};
 use super::procedure::cluster::ClusterChange;
@@ -26,8 +27,9 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout
     let mut grown = layout.clone();
     let mut tasks = Vec::new();
     // `rebalance` gives slots to all masters that it reaches.
-    let takes_slots =
-        |member: &Member| member.master.is_none() && !(member.failing && member.slots.is_empty());
+    let takes_slots = |member: &Member| {
+        member.master.is_none() && !(member.instance.is_down && member.slots.is_empty())
+    };
     let mut masters: Vec<usize> =
         (0..grown.members.len()).filter(|&node| takes_slots(&grown.members[node])).collect();
     while masters.len() < MIN_MASTERS {
@@ -58,7 +60,7 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout
 /// hosts, one of them is always needed for a majority. Returns `None` unless there are exactly two
 /// hosts.
 pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> {
-    let hosts: BTreeSet<&str> = layout.members.iter().map(|member| member.host.as_str()).collect();
+    let hosts: BTreeSet<&str> = layout.instances().map(|it| it.place.host.as_str()).collect();
     if hosts.len() != 2 || !has_running_master(layout) {
         return None;
     }
@@ -66,8 +68,7 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> 
     let voters = layout.voters().count();
     let mut tasks = Vec::new();
     for host in hosts {
-        let masters: Vec<usize> =
-            grown.voters().filter(|&node| grown.members[node].host == host).collect();
+        let masters: Vec<usize> = grown.voters().filter(|&node| grown.host(node) == host).collect();
         // Leave only a minority of the masters on this host, so that the others keep the majority
         // without it.
         for &master in masters.iter().skip(voters - majority(voters)) {
@@ -88,7 +89,7 @@ fn divide_slots(layout: &mut Layout, masters: &[usize]) {
 }
 
 fn has_running_master(layout: &Layout) -> bool {
-    layout.voters().any(|master| !layout.members[master].failing)
+    layout.voters().any(|master| layout.is_running(master))
 }
 
 /// Adds an empty master on a host, and returns its index.
@@ -98,7 +99,8 @@ fn join(layout: &mut Layout, tasks: &mut Vec<ClusterChange>, host: String) -> us
     let id = format!("{number:z>40}");
     let addr = tr!("new node {number}", "新节点 {number}");
     tasks.push(ClusterChange::Join(host.clone()));
-    layout.members.push(Member { id, addr, host, ..Member::default() });
+    let instance = Instance { id, ..Instance::new(addr, host) };
+    layout.members.push(Member { instance, ..Member::default() });
     layout.members.len() - 1
 }
 
@@ -114,17 +116,17 @@ fn spare_replica(layout: &Layout) -> Option<usize> {
     let donor = donors.min_by_key(|&master| Reverse(running_replicas(layout, master).len()))?;
     // Prefer the replica whose host has the fewest nodes.
     let replicas = running_replicas(layout, donor).into_iter();
-    replicas.min_by_key(|&replica| nodes_on(layout, &layout.members[replica].host))
+    replicas.min_by_key(|&replica| nodes_on(layout, layout.host(replica)))
 }
 
 fn nodes_on(layout: &Layout, host: &str) -> usize {
-    layout.members.iter().filter(|member| member.host == host).count()
+    layout.instances().filter(|it| it.place.host == host).count()
 }
 
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.
 fn least_loaded_host(layout: &Layout, master: usize) -> String {
-    let hosts = layout.members.iter().map(|member| member.host.as_str());
-    let others = hosts.filter(|host| *host != layout.members[master].host);
+    let hosts = layout.instances().map(|it| it.place.host.as_str());
+    let others = hosts.filter(|host| *host != layout.host(master));
     others.min_by_key(|host| nodes_on(layout, host)).unwrap_or(NEW_HOST).into()
 }
 
@@ -151,12 +153,9 @@ mod tests {
     fn turns_a_spare_replica_into_the_third_master() {
         let mut l = ring(2, &["a", "b"]);
         for (k, host) in [(0, "c"), (1, "d")] {
-            let more = Member {
-                addr: format!("10.0.2.{k}:7000"),
-                id: format!("{k:f>40}"),
-                ..l.members[2 + k].clone()
-            };
-            l.members.push(Member { host: host.into(), ..more });
+            let id = format!("{k:f>40}");
+            let instance = Instance { id, ..Instance::new(format!("10.0.2.{k}:7000"), host) };
+            l.members.push(Member { instance, ..l.members[2 + k].clone() });
         }
         assert!(fatal(&l) > 0);
         let (lines, after) = grow(&l).unwrap();
@@ -185,7 +184,7 @@ mod tests {
     #[test]
     fn moves_a_master_to_a_third_host() {
         let mut l = ring(3, &["a", "b"]);
-        l.members[5].host = "b".into();
+        l.members[5].instance.place.host = "b".into();
         let (tasks, after) = add_host(&l).unwrap();
         assert_eq!((tasks.len(), fatal(&l), fatal(&after)), (3, 1, 0), "{tasks:?}");
         assert_eq!(add_host(&ring(3, &["a", "b", "c"])), None);

@@ -2,8 +2,8 @@
 //! racks and zones.
 
 use super::compare::most_credible;
-pub use super::places::Place;
-use super::places::{ProcessNames, places_of, reject_twins};
+use super::instance::{Instance, Instances};
+use super::places::{place, reject_twins};
 use super::read::read;
 use crate::operate::what_if::evidence::{Gap, Reading};
 use crate::support::files::lookalike;
@@ -13,24 +13,12 @@ use engine::redis_output::{NodesText, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
-    /// The 40-character node id.
-    pub id: String,
-    /// The node's address, as `ip:port`.
-    pub addr: String,
+    pub instance: Instance,
     /// Index of the node's master. `None` if the node is a master itself.
     pub master: Option<usize>,
     /// The node's slots, as inclusive ranges.
     pub slots: Vec<(u16, u16)>,
     pub no_failover: bool,
-    /// Whether the node was failing when the node table was printed.
-    pub failing: bool,
-    pub host: String,
-    pub rack: Option<String>,
-    pub zone: Option<String>,
-    /// Other hosts that the node may run on, if its host is unknown.
-    pub maybe: Vec<String>,
-    /// The hostname that the node announces. Empty if there is none.
-    pub hostname: String,
     /// Whether the node has only a TLS port.
     pub tls: bool,
 }
@@ -49,6 +37,12 @@ pub struct Layout {
     pub notes: Vec<String>,
     /// The Redis or Valkey version of the nodes.
     pub version: Version,
+}
+
+impl Instances for Layout {
+    fn instances(&self) -> impl Iterator<Item = &Instance> {
+        self.members.iter().map(|member| &member.instance)
+    }
 }
 
 impl Layout {
@@ -86,32 +80,16 @@ impl Layout {
             return Err(errors);
         }
         let mut layout = layout?;
-        reject_twins(name, layout.members.iter().map(|member| member.host.as_str()))?;
+        reject_twins(name, layout.instances().map(|it| it.place.host.as_str()))?;
         layout.notes.splice(0..0, note);
         layout.notes.splice(0..0, lang.scope(|| evidence.gap.as_ref().map(Gap::describe)));
         Ok(layout)
     }
 
-    /// Sets the host, rack and zone of each node according to a host map. See `places_of` for its
-    /// format.
-    ///
-    /// # Errors
-    /// Same as `places_of`.
-    pub fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
-        let key = |member: &Member| ProcessNames {
-            addr: member.addr.clone(),
-            id: member.id.clone(),
-            hostname: member.hostname.clone(),
-        };
-        let (found, notes) =
-            places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
-        self.notes.extend(notes.iter().map(|note| note.get(lang).to_string()));
-        for (member, place) in self.members.iter_mut().zip(found) {
-            member.host = place.host;
-            member.rack = place.rack;
-            member.zone = place.zone;
-            member.maybe.clear();
-        }
+    /// Applies a host map. See [`place`] for its format and its errors.
+    pub(crate) fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+        let instances = self.members.iter_mut().map(|member| &mut member.instance);
+        self.notes.extend(place(name, text, instances.collect(), lang)?);
         Ok(())
     }
 
@@ -131,9 +109,12 @@ impl Layout {
         })
     }
 
-    /// Returns the nodes whose host is unknown.
-    pub(crate) fn unplaced(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..self.members.len()).filter(|&node| !self.members[node].maybe.is_empty())
+    pub fn is_running(&self, node: usize) -> bool {
+        !self.members[node].instance.is_down
+    }
+
+    pub fn host(&self, node: usize) -> &str {
+        &self.members[node].instance.place.host
     }
 
     pub fn replicas(&self, master: usize) -> impl Iterator<Item = usize> + '_ {
@@ -251,7 +232,7 @@ pub(super) mod tests {
     #[test]
     fn requires_every_node_in_a_map() {
         let mut l = ring(3, &["a", "b", "c"]);
-        assert_eq!((l.members[0].host.as_str(), l.members[3].host.as_str()), ("a", "a"));
+        assert_eq!([0, 3].map(|node| l.members[node].instance.known_host()), [Some("a"); 2]);
         let e =
             l.place("m", "10.0.0.1:7000 x r1 z1\n10.9.9.9 y\n10.0.0.2\n", Lang::En).unwrap_err();
         let e = Error::listed(e).to_string();

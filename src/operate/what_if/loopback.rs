@@ -2,22 +2,23 @@
 
 use std::collections::BTreeMap;
 
+use super::instance::{Instance, Instances as _};
 use super::is_loopback;
-use super::layout::Member;
+use super::layout::{Layout, Member};
 use engine::base::{listed, tr};
 
 /// Places nodes with a loopback address on the host of the node that printed the table, because no
 /// other host can reach such an address. Returns a note about this.
 pub(super) fn place_loopback_nodes(members: &mut [Member], asked: &str) -> Option<String> {
-    let mut here: Vec<&mut Member> =
-        members.iter_mut().filter(|member| is_loopback(&member.host)).collect();
-    for member in &mut here {
-        member.host = asked.into();
+    let mut here = Vec::new();
+    for instance in on_loopback(members) {
+        instance.place.host = asked.into();
+        here.push(instance.addr.clone());
     }
     if here.is_empty() {
         return None;
     }
-    let names = listed(&here.iter().map(|member| &member.addr).collect::<Vec<_>>());
+    let names = listed(&here);
     Some(tr!(
         "{names} runs on {asked}, but is known by an address at which other hosts cannot reach it",
         "{names} 运行在 {asked} 上，但集群记录的地址是其他主机连不上的"
@@ -27,8 +28,8 @@ pub(super) fn place_loopback_nodes(members: &mut [Member], asked: &str) -> Optio
 /// Records the candidate hosts for nodes with a loopback address: any host on which their ports are
 /// free. If no host qualifies, the nodes are assumed to have a host of their own.
 pub(super) fn guess_hosts_of_loopback_nodes(members: &mut [Member]) {
-    let addrs =
-        members.iter().map(|member| member.addr.rsplit_once(':').unwrap_or((&member.addr, "")));
+    let addrs = members.iter().map(|member| &member.instance.addr);
+    let addrs = addrs.map(|addr| addr.rsplit_once(':').unwrap_or((addr, "")));
     let (here, others): (Vec<_>, Vec<_>) = addrs.partition(|(ip, _)| is_loopback(ip));
     let mut is_taken: BTreeMap<&str, bool> = BTreeMap::new();
     for (ip, port) in others {
@@ -36,9 +37,13 @@ pub(super) fn guess_hosts_of_loopback_nodes(members: &mut [Member]) {
     }
     let free = is_taken.into_iter().filter(|(_, is_taken)| !is_taken);
     let maybe: Vec<String> = free.map(|(ip, _)| ip.into()).collect();
-    for member in members.iter_mut().filter(|member| is_loopback(&member.host)) {
-        member.maybe = maybe.clone();
+    for instance in on_loopback(members) {
+        instance.maybe = maybe.clone();
     }
+}
+
+fn on_loopback(members: &mut [Member]) -> impl Iterator<Item = &mut Instance> {
+    members.iter_mut().map(|member| &mut member.instance).filter(|it| is_loopback(&it.place.host))
 }
 
 /// The nodes with a loopback address, whose host had to be guessed.
@@ -49,13 +54,13 @@ pub(crate) struct GuessedHosts<'a> {
 }
 
 impl<'a> GuessedHosts<'a> {
-    pub fn of(members: &'a [Member]) -> Option<GuessedHosts<'a>> {
-        let (here, others): (Vec<&Member>, Vec<&Member>) =
-            members.iter().partition(|member| is_loopback(&member.host));
+    pub fn of(layout: &'a Layout) -> Option<GuessedHosts<'a>> {
+        let (here, others): (Vec<_>, Vec<_>) =
+            layout.instances().partition(|it| is_loopback(&it.place.host));
         if others.is_empty() {
             return None;
         }
-        let names = listed(&here.iter().map(|member| &member.addr).collect::<Vec<_>>());
+        let names = listed(&here.iter().map(|it| &it.addr).collect::<Vec<_>>());
         Some(GuessedHosts { names, hosts: &here.first()?.maybe })
     }
 

@@ -1,11 +1,12 @@
 //! Applies the rules of Redis Cluster to determine what happens when nodes fail: which can still
 //! vote, and which can be elected.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::layout::{Layout, Member};
+use super::instance::Instance;
+use super::layout::Layout;
 use super::shards::{LossSummary, Shards};
 use crate::support::report::{counted, grouped};
 use engine::base::tr;
@@ -30,10 +31,9 @@ pub struct Unit {
 }
 
 impl Unit {
-    /// Returns whether this is a host on which a node is only assumed to run. `host` is the one
-    /// that the node is listed under.
-    pub(super) fn is_guess_for(&self, node: usize, host: &str) -> bool {
-        self.kind == Kind::Host && self.nodes.contains(&node) && self.name != host
+    /// Returns whether this is a host on which the instance at `node` is only assumed to run.
+    pub(super) fn is_guess_for(&self, node: usize, instance: &Instance) -> bool {
+        self.kind == Kind::Host && self.nodes.contains(&node) && self.name != instance.place.host
     }
 }
 
@@ -70,70 +70,6 @@ pub struct Verdict {
     /// For two units, the severity if they fail one after the other, with time to recover in
     /// between. Assumes the worse of the two orders.
     pub staggered: Option<Class>,
-}
-
-impl Layout {
-    /// Returns every failure domain, in this order: nodes, hosts with several nodes, racks and
-    /// zones.
-    pub fn units(&self) -> Vec<Unit> {
-        units_of(&self.members.iter().map(Member::placed).collect::<Vec<_>>())
-    }
-
-    /// Returns the nodes that are already down.
-    pub fn failing(&self) -> BTreeSet<usize> {
-        (0..self.members.len()).filter(|&node| self.members[node].failing).collect()
-    }
-}
-
-impl Member {
-    fn placed(&self) -> Placed<'_> {
-        let rack = self.rack.as_deref();
-        let zone = self.zone.as_deref();
-        Placed { addr: &self.addr, host: &self.host, rack, zone, maybe: &self.maybe }
-    }
-}
-
-/// A process with its location.
-#[derive(Clone, Copy)]
-pub(super) struct Placed<'a> {
-    pub addr: &'a str,
-    pub host: &'a str,
-    pub rack: Option<&'a str>,
-    pub zone: Option<&'a str>,
-    /// Other hosts that the process may be running on. As a worst case, it is assumed to go down if
-    /// any of them fails.
-    pub maybe: &'a [String],
-}
-
-impl<'a> Placed<'a> {
-    /// Returns the hosts, the rack and the zone with which the process goes down.
-    fn domains(&self) -> Vec<(Kind, &'a str)> {
-        let mut domains = vec![(Kind::Host, self.host)];
-        domains.extend(self.maybe.iter().map(|host| (Kind::Host, host.as_str())));
-        domains.extend(self.rack.map(|rack| (Kind::Rack, rack)));
-        domains.extend(self.zone.map(|zone| (Kind::Zone, zone)));
-        domains
-    }
-}
-
-/// Returns every failure domain: each process, each host with several processes, each rack and each
-/// zone.
-pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
-    let mut units = Vec::new();
-    let mut domains: BTreeMap<(Kind, &str), BTreeSet<usize>> = BTreeMap::new();
-    for (node, process) in all.iter().enumerate() {
-        units.push(Unit { kind: Kind::Node, name: process.addr.into(), nodes: [node].into() });
-        for domain in process.domains() {
-            domains.entry(domain).or_default().insert(node);
-        }
-    }
-    for ((kind, name), nodes) in domains {
-        // Losing a host with a single node is the same as losing that node.
-        if kind != Kind::Host || nodes.len() > 1 {
-            units.push(Unit { kind, name: name.into(), nodes });
-        }
-    }
-    units
 }
 
 /// Returns whether two units should be checked as a double failure. They must be of the same kind
@@ -222,7 +158,7 @@ fn orphans(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Option<O
     let first = *orphaned.next()?;
     let cause = match shards.replicas(first) {
         [] => OrphanCause::NoReplica,
-        all if all.iter().any(|&replica| !gone(replica) && !layout.members[replica].failing) => {
+        all if all.iter().any(|&replica| !gone(replica) && layout.is_running(replica)) => {
             OrphanCause::Forbidden
         }
         _ => OrphanCause::AllCopiesFail,
@@ -294,7 +230,7 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, summary: &LossS
 
 impl Orphans {
     fn reason(self, layout: &Layout, stranded: u32) -> ClassReason {
-        let name = &layout.members[self.first].addr;
+        let name = &layout.members[self.first].instance.addr;
         let extent = match self.others + 1 {
             1 => tr!(" ({})", "（{}）", counted(stranded, "slot", "个槽")),
             shards => {
@@ -327,7 +263,7 @@ impl Orphans {
 
     fn why(self, layout: &Layout, shards: &Shards) -> String {
         let Orphans { first, cause, others } = self;
-        let name = |node: usize| layout.members[node].addr.as_str();
+        let name = |node: usize| layout.members[node].instance.addr.as_str();
         let master = name(first);
         let names = shards
             .replicas(first)
@@ -397,7 +333,7 @@ mod tests {
     #[test]
     fn a_host_with_a_master_and_its_replica_is_fatal() {
         let mut l = ring(4, &["a", "b", "c", "d"]);
-        l.members[4].host = "b".into();
+        l.members[4].instance.place.host = "b".into();
         let v = of(&l, &["b"]);
         assert_eq!((v.class, v.stranded), (Class::Fatal, 4096));
         assert!(

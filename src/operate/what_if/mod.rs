@@ -19,6 +19,7 @@ pub(crate) mod evidence;
 pub(crate) mod extract;
 pub mod grow;
 pub(crate) mod host_map;
+pub mod instance;
 pub mod layout;
 pub(crate) mod loopback;
 pub mod loss;

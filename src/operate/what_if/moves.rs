@@ -7,6 +7,7 @@
 
 use smallvec::SmallVec;
 
+use super::instance::Instances as _;
 use super::search::{CandidateVisitor, SearchCost, SearchProblem, greedy};
 use super::{layout::Layout, loss::promote, shards::Shards};
 
@@ -125,7 +126,7 @@ impl Exposure {
                 units_of_node[node].push(i);
             }
         }
-        let down = layout.members.iter().map(|member| member.failing).collect();
+        let down = layout.instances().map(|instance| instance.is_down).collect();
         let shards = Shards::of(layout);
         let units = vec![UnitCounts::default(); units.len()];
         let mut exposure = Exposure { shards, units_of_node, down, units, fatal: 0, stranded: 0 };
@@ -438,8 +439,8 @@ mod tests {
     fn moves_a_master_away_from_a_host_with_the_majority() {
         // Two of three masters share a host and their replicas do not, so one failover is enough.
         let mut l = ring(3, &["a", "b", "c"]);
-        l.members[1].host = "a".into();
-        l.members[3].host = "b".into();
+        l.members[1].instance.place.host = "a".into();
+        l.members[3].instance.place.host = "b".into();
         let (moves, _) = repair(&l, 10);
         assert_eq!(moves.len(), 1, "{moves:?}");
         assert_eq!(moves[0].deed, Deed::Failover);
@@ -458,7 +459,7 @@ mod tests {
         // no master. A failover could only reduce this to 10,922, which is not worth a
         // resynchronisation.
         let mut l = ring(3, &["a", "b"]);
-        l.members[5].host = "b".into();
+        l.members[5].instance.place.host = "b".into();
         assert_eq!(repair(&l, 20).0, []);
     }
 

@@ -4,28 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::host_map::{self, HostMapLine, known_columns};
+use super::instance::{ASKED, Instance, Place};
 use crate::support::files::lookalike;
 use crate::support::report::abbreviated_names;
-use engine::base::{Bilingual, Error, error, text};
+use engine::base::{Bilingual, Error, Lang, error, text};
 use engine::redis_output::paste::without_colours;
-
-/// The location of a process.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Place {
-    pub host: String,
-    pub rack: Option<String>,
-    pub zone: Option<String>,
-}
-
-/// The names by which a host map can refer to a process.
-#[derive(Clone, Debug, Default)]
-pub(super) struct ProcessNames {
-    /// The address, as `ip:port`.
-    pub addr: String,
-    /// The node id. Empty if the process has none.
-    pub id: String,
-    pub hostname: String,
-}
 
 /// The expected format of a line, for error messages.
 const LINE_FORMAT: &str = "`NODE HOST [RACK [ZONE]]`";
@@ -35,37 +18,47 @@ const MIN_ID_PREFIX: usize = 4;
 
 #[cfg(test)]
 pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place>, Vec<Error>> {
-    let key = |&(addr, id): &(&str, &str)| ProcessNames {
-        addr: addr.into(),
-        id: id.into(),
-        hostname: String::new(),
-    };
-    let keys: Vec<ProcessNames> = keys.iter().map(key).collect();
-    let (places, _notes) = places_of(name, text, &keys)?;
-    Ok(places)
+    let instance =
+        |&(addr, id): &(&str, &str)| Instance { id: id.into(), ..Instance::new(addr, "") };
+    let mut instances = Vec::from_iter(keys.iter().map(instance));
+    place(name, text, instances.iter_mut().collect(), Lang::En)?;
+    Ok(instances.into_iter().map(|instance| instance.place).collect())
 }
 
 /// The place of each process, and notes about the host map.
 type Matched = (Vec<Place>, Vec<Bilingual>);
 
-/// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`,
-/// `hostname:port`, a bare `ip` for all nodes at that address, or a node id prefix. `#` starts a
-/// comment. The map may also be a table with an optional header, where names may contain spaces and
-/// the port may have its own column. `keys` has the address and id of each node. Matching is
-/// case-insensitive. A line with a node's port or id overrides one with just its IP address.
+/// Gives each instance its place from a host map, and returns the notes about the map.
+///
+/// The map has lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, `hostname:port`, a
+/// bare `ip` for all nodes at that address, a node id prefix, or [`ASKED`]. `#` starts a comment.
+/// The map may also be a table with an optional header, where names may contain spaces and the port
+/// may have its own column. Matching is case-insensitive. A line with a node's port or id overrides
+/// one with just its IP address.
 ///
 /// # Errors
 /// Reports every node that no line matches, and every node with conflicting lines. A line that
 /// matches no node is only reported along with these, because its node may have been removed.
-pub(super) fn places_of(
+pub(super) fn place(
     file: &str,
     text: &str,
-    keys: &[ProcessNames],
-) -> Result<Matched, Vec<Error>> {
-    match_lines(file, text, keys).map_err(|errors| lookalike::explain(errors, file, text))
+    instances: Vec<&mut Instance>,
+    lang: Lang,
+) -> Result<Vec<String>, Vec<Error>> {
+    let matched = match_lines(file, text, &Vec::from_iter(instances.iter().map(|it| &**it)));
+    let (places, notes) = matched.map_err(|errors| lookalike::explain(errors, file, text))?;
+    for (instance, place) in instances.into_iter().zip(places) {
+        instance.place = place;
+        instance.maybe.clear();
+    }
+    Ok(notes.iter().map(|note| note.get(lang).to_string()).collect())
 }
 
-fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched, Vec<Error>> {
+fn name_in_errors(instance: &Instance) -> String {
+    instance.known_address().unwrap_or_else(|| ASKED.into())
+}
+
+fn match_lines(file: &str, text: &str, keys: &[&Instance]) -> Result<Matched, Vec<Error>> {
     let mut map = host_map::read(text).map_err(|error| vec![error.at(file)])?;
     let mut matcher = Matcher::new(keys);
     let mut errors = Vec::new();
@@ -78,7 +71,10 @@ fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched,
     for (key, assignment) in keys.iter().zip(matcher.assignments) {
         match assignment {
             Some(assignment) => places.push(assignment.place),
-            None => errors.push(error!("{} has no line", "缺少 {} 的那一行", key.addr).at(file)),
+            None => {
+                let name = name_in_errors(key);
+                errors.push(error!("{name} has no line", "缺少 {name} 的那一行").at(file));
+            }
         }
     }
     if errors.len() > matcher.unknown.len() {
@@ -119,7 +115,7 @@ struct Assignment {
 
 /// Assigns places to processes, one line at a time.
 struct Matcher<'a> {
-    keys: &'a [ProcessNames],
+    keys: &'a [&'a Instance],
     names: NameIndex<'a>,
     /// The first spelling of each host, rack and zone, by its normalised name.
     spellings: BTreeMap<String, String>,
@@ -130,7 +126,7 @@ struct Matcher<'a> {
 }
 
 impl<'a> Matcher<'a> {
-    fn new(keys: &'a [ProcessNames]) -> Matcher<'a> {
+    fn new(keys: &'a [&'a Instance]) -> Matcher<'a> {
         Matcher {
             keys,
             names: NameIndex::new(keys),
@@ -162,7 +158,7 @@ impl<'a> Matcher<'a> {
             match &self.assignments[process] {
                 Some(earlier) if earlier.precision > precision => {}
                 Some(earlier) if earlier.precision == precision && earlier.place != new.place => {
-                    errors.push(conflict(&self.keys[process].addr, &place, earlier));
+                    errors.push(conflict(&name_in_errors(self.keys[process]), &place, earlier));
                 }
                 _ => self.assignments[process] = Some(new),
             }
@@ -308,17 +304,18 @@ struct NameIndex<'a> {
 }
 
 impl<'a> NameIndex<'a> {
-    fn new(keys: &'a [ProcessNames]) -> NameIndex<'a> {
+    fn new(keys: &'a [&'a Instance]) -> NameIndex<'a> {
         let mut names = NameIndex { hosts: BTreeMap::new(), ids: BTreeMap::new() };
         for (process, key) in keys.iter().enumerate() {
-            let (ip, port) = key.addr.rsplit_once(':').unwrap_or((&key.addr, ""));
             let mut add = |name: &str, precision| {
                 names.hosts.entry(normalize_name(name)).or_default().push((process, precision))
             };
-            add(&key.addr, Precision::Process);
-            for host in [ip, &key.hostname].into_iter().filter(|host| !host.is_empty()) {
-                add(&format!("{host}:{port}"), Precision::Process);
-                add(host, Precision::Host);
+            let alias = key.alias.as_ref().map(|alias| format!("{}:{}", alias.host, alias.port));
+            for address in std::iter::once(&key.addr).chain(&alias) {
+                add(address, Precision::Process);
+                if let Some((host, _)) = address.rsplit_once(':') {
+                    add(host, Precision::Host);
+                }
             }
             names.ids.insert(&key.id, process);
         }

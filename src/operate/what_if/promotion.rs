@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::evidence::{Address, Evidence, HELLO, Hindrance, Witness};
+use super::instance::Instances as _;
 use super::sentinels::{Part, Watch};
 use crate::support::files::{printable, shell_quote};
 use engine::base::tr;
@@ -25,9 +26,9 @@ impl Promotions {
 
     pub fn of(watch: &Watch, hindrance_at: impl Fn(&str) -> Option<Hindrance>) -> Promotions {
         let mut servers = BTreeMap::new();
-        for (process, server) in watch.processes.iter().enumerate() {
-            if server.part != Part::Sentinel
-                && !server.down
+        for (process, server) in watch.instances().enumerate() {
+            if watch.processes[process].part != Part::Sentinel
+                && !server.is_down
                 && let Some(hindrance) = hindrance_at(&server.addr)
             {
                 servers.insert(process, HinderedServer { address: server.addr.clone(), hindrance });

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::replace;
 
+use super::evidence::Address;
+use super::instance::Instance;
 use super::layout::{Layout, Member};
 use super::loopback::{guess_hosts_of_loopback_nodes, place_loopback_nodes};
 use crate::slot::SLOTS;
@@ -47,7 +49,7 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<Error>> {
     let mut members: Vec<Member> = nodes.iter().map(|node| member(node, master(node))).collect();
     notes.extend(open_slots(&nodes));
     let asked = nodes.iter().position(|node| node.flags.has(NodeFlags::MYSELF));
-    let asked_host = asked.map(|index| members[index].host.clone());
+    let asked_host = asked.map(|index| members[index].instance.place.host.clone());
     match asked_host.filter(|host| !is_loopback(host)) {
         Some(host) => notes.extend(place_loopback_nodes(&mut members, &host)),
         None => guess_hosts_of_loopback_nodes(&mut members),
@@ -108,23 +110,16 @@ fn address(node: &NodeLine) -> String {
 
 fn member(node: &NodeLine, master: Option<usize>) -> Member {
     let addr = address(node);
-    let (_, tls) = node.client_port();
-    Member {
+    let (port, tls) = node.client_port();
+    let ip = addr.rsplit_once(':').map_or("", |(ip, _)| ip);
+    let instance = Instance {
+        alias: (!node.hostname.is_empty()).then(|| Address { host: node.hostname.clone(), port }),
         id: node.name.to_string(),
-        master,
-        slots: node.slots.clone(),
-        no_failover: node.flags.has(NodeFlags::NOFAILOVER),
-        failing: is_failing(node),
-        host: if has_no_address(node) {
-            addr.clone()
-        } else {
-            addr.rsplit_once(':').map_or("", |(ip, _)| ip).into()
-        },
-        addr,
-        hostname: node.hostname.clone(),
-        tls,
-        ..Member::default()
-    }
+        is_down: is_failing(node),
+        ..Instance::new(&addr, if has_no_address(node) { &addr } else { ip })
+    };
+    let no_failover = node.flags.has(NodeFlags::NOFAILOVER);
+    Member { instance, master, slots: node.slots.clone(), no_failover, tls }
 }
 
 /// Returns an error for each inconsistency that no real cluster could have.
@@ -257,7 +252,9 @@ fn open_slots(nodes: &[&NodeLine]) -> Option<String> {
 fn new_cluster_note(members: &[Member]) -> Option<String> {
     let idle = members
         .iter()
-        .filter(|member| member.master.is_none() && member.slots.is_empty() && !member.failing)
+        .filter(|member| {
+            member.master.is_none() && member.slots.is_empty() && !member.instance.is_down
+        })
         .count();
     let followed: BTreeSet<usize> = members.iter().filter_map(|member| member.master).collect();
     let is_bare = |i: usize| !members[i].slots.is_empty() && !followed.contains(&i);

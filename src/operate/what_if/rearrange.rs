@@ -8,10 +8,10 @@
 
 use std::collections::BTreeSet;
 
-use super::layout::Place;
+use super::instance::{ASKED, Instance, Instances as _, Place};
 use super::loss::{Class, Unit};
 use super::search::{CandidateVisitor, SearchCost, SearchProblem, greedy};
-use super::sentinels::{ASKED, Part, Process, Watch};
+use super::sentinels::{Part, Process, Watch};
 use engine::base::tr;
 use engine::redis::rules::majority;
 
@@ -134,7 +134,7 @@ fn single_changes(watch: &Watch) -> Vec<Change> {
     let places = destinations(watch);
     let up = |part| {
         (0..watch.processes.len()).filter(move |&index| {
-            watch.processes[index].part == part && !watch.processes[index].down
+            watch.processes[index].part == part && !watch.processes[index].instance.is_down
         })
     };
     let mut changes = Vec::new();
@@ -145,7 +145,7 @@ fn single_changes(watch: &Watch) -> Vec<Change> {
         changes.push(Change::Forget);
     }
     for (index, process) in watch.processes.iter().enumerate() {
-        if process.part != Part::Sentinel && process.down {
+        if process.part != Part::Sentinel && process.instance.is_down {
             changes.push(Change::Start(index));
         }
     }
@@ -159,8 +159,9 @@ fn single_changes(watch: &Watch) -> Vec<Change> {
     let heirs = up(Part::Replica).filter(|&index| watch.is_promotable(index));
     changes.extend(heirs.map(Change::Failover));
     for part in [Part::Sentinel, Part::Replica] {
-        for index in up(part).filter(|&index| watch.processes[index].maybe.is_empty()) {
-            let elsewhere = places.iter().filter(|place| place.host != watch.processes[index].host);
+        for index in up(part) {
+            let Some(host) = watch.processes[index].instance.known_host() else { continue };
+            let elsewhere = places.iter().filter(|place| place.host != host);
             changes.extend(elsewhere.map(|place| Change::Go(index, place.clone())));
         }
     }
@@ -197,14 +198,9 @@ fn destinations(watch: &Watch) -> Vec<Place> {
     let mut places: Vec<Place> = Vec::new();
     // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
     // there.
-    for process in watch.processes.iter().filter(|process| process.host != ASKED) {
-        let place = Place {
-            host: process.host.clone(),
-            rack: process.rack.clone(),
-            zone: process.zone.clone(),
-        };
-        if !places.contains(&place) {
-            places.push(place);
+    for Instance { place, .. } in watch.instances() {
+        if place.host != ASKED && !places.contains(place) {
+            places.push(place.clone());
         }
     }
     // Always offer one new host, and a second if that still makes fewer than three. With only two
@@ -234,10 +230,10 @@ impl Change {
             Change::Admit => {
                 for process in watch.processes.iter_mut().filter(|process| process.greets) {
                     process.greets = false;
-                    process.down = false;
+                    process.instance.is_down = false;
                 }
             }
-            Change::Start(index) => watch.processes[*index].down = false,
+            Change::Start(index) => watch.processes[*index].instance.is_down = false,
             Change::Quorum(quorum) => watch.quorum = *quorum,
             Change::Allow(index) => watch.processes[*index].priority = USUAL_PRIORITY,
             Change::Failover(index) => {
@@ -252,14 +248,12 @@ impl Change {
             Change::Go(index, place) => {
                 let process = &mut watch.processes[*index];
                 let host = host_name(&place.host);
-                process.addr = match process.part {
+                process.instance.addr = match process.part {
                     Part::Sentinel => tr!("new sentinel on {host}", "新哨兵（{host}）"),
                     _ => tr!("new replica on {host}", "新从节点（{host}）"),
                 };
-                process.host = place.host.clone();
-                process.rack = place.rack.clone();
-                process.zone = place.zone.clone();
-                process.maybe = Vec::new();
+                process.instance.place = place.clone();
+                process.instance.maybe.clear();
                 process.stale = false;
             }
             Change::Add(part, place) => {
@@ -283,7 +277,7 @@ impl Watch {
 impl Process {
     /// Returns whether this is a sentinel that no longer sends hello messages.
     pub(super) fn is_dead_sentinel(&self) -> bool {
-        self.part == Part::Sentinel && self.down && !self.greets
+        self.part == Part::Sentinel && self.instance.is_down && !self.greets
     }
 }
 
@@ -328,12 +322,12 @@ mod tests {
     use crate::operate::what_if::procedure::sentinel::procedure;
 
     fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
-        procedure(watch, None, changes).commands()
+        procedure(watch, changes).commands()
     }
 
     fn placed(map: &str) -> Watch {
         let mut w = Watch::read("s", &text()).unwrap();
-        w.place("map", map, None, Default::default()).unwrap();
+        w.place("map", map, Default::default()).unwrap();
         w
     }
 
@@ -405,9 +399,10 @@ mod tests {
     #[test]
     fn forgets_dead_sentinels() {
         let mut w = placed(SPREAD);
-        let dead = Process { down: true, host: "gone".into(), ..w.processes[3].clone() };
         for k in 0..2 {
-            w.processes.push(Process { addr: format!("10.0.9.{k}:26379"), ..dead.clone() });
+            let instance = Instance::new(format!("10.0.9.{k}:26379"), "gone");
+            let instance = Instance { is_down: true, ..instance };
+            w.processes.push(Process { instance, ..w.processes[3].clone() });
         }
         // Three of the five known sentinels are running, and three votes are needed. Without the
         // master's host, only two sentinels are left.

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::instance::Instances as _;
 use super::sentinels::{Part, Process, Watch};
-use super::trial::{downtime, for_trial, node_ip, nodes};
+use super::trial::{downtime, for_trial, nodes};
+use super::trouble::{PORT, ip};
 use engine::base::Dur;
 use engine::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
 use engine::redis::rules::Rules;
@@ -14,7 +16,6 @@ use engine::world::World;
 use engine::world::net::NetModel;
 use engine::world::plan::{Formation, NodeSpec, Plan, Start};
 
-const SERVER_PORT: u16 = 6379;
 const SETTLING_TIME: Dur = Dur::secs(2);
 
 impl Watch {
@@ -44,12 +45,12 @@ impl Watch {
     /// process.
     pub(super) fn plan(&self) -> Plan {
         let master = self.processes.iter().position(|process| process.part == Part::Master);
-        let master_ip = node_ip(master.unwrap_or(0)).to_string();
+        let master_ip = ip(0, master.unwrap_or(0)).to_string();
         let rules = Arc::new(Rules::of(self.version));
         let mut nodes = Vec::new();
         for (index, process) in self.processes.iter().enumerate() {
             let mut spec = NodeSpec::new(node_name(index), config(process, &master_ip));
-            spec.ip = node_ip(index);
+            spec.ip = ip(0, index);
             spec.start = Start::Random(Dur::ms(200));
             spec.rules = rules.clone();
             if process.part == Part::Sentinel {
@@ -66,7 +67,7 @@ impl Watch {
 
     fn sentinel_conf(&self, master_ip: &str) -> SentinelConf {
         let quorum = self.quorum.max(1) as i64;
-        let mut monitor = MonitorConf::new(&self.name, master_ip, SERVER_PORT, quorum);
+        let mut monitor = MonitorConf::new(&self.name, master_ip, PORT, quorum);
         monitor.down_after_ms = self.down_after_ms.max(1);
         monitor.failover_timeout_ms = self.failover_timeout_ms.max(1);
         SentinelConf { masters: vec![monitor], ..SentinelConf::default() }
@@ -76,10 +77,10 @@ impl Watch {
 fn config(process: &Process, master_ip: &str) -> Config {
     let mut conf = Config::default();
     conf.save.clear();
-    conf.port = if process.part == Part::Sentinel { SENTINEL_PORT } else { SERVER_PORT };
+    conf.port = if process.part == Part::Sentinel { SENTINEL_PORT } else { PORT };
     conf.replica_priority = if process.stale { 0 } else { process.priority };
     if process.part == Part::Replica {
-        conf.replicaof = Some(ReplicaOf { host: master_ip.into(), port: SERVER_PORT });
+        conf.replicaof = Some(ReplicaOf { host: master_ip.into(), port: PORT });
     }
     conf
 }

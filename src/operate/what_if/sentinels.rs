@@ -8,16 +8,14 @@
 use std::collections::BTreeSet;
 
 use super::answers::read;
-use super::loss::{Class, ClassReason, Placed, Unit, units_of};
-use super::places::{ProcessNames, places_of, reject_twins};
+use super::instance::{ASKED, Instance, Instances};
+use super::loss::{Class, ClassReason, Unit};
+use super::places::{place, reject_twins};
 use crate::analysis::explain::{sentinel::NO_NEW_CLIENTS, watch::votes_needed};
-use crate::operate::what_if::evidence::{Address, Reading, is_about_sentinels};
+use crate::operate::what_if::evidence::{Reading, is_about_sentinels};
 use crate::support::report::counted;
 use engine::base::{Error, Lang, tr};
 use engine::redis::rules::Version;
-
-/// Placeholder for the queried sentinel's address, which does not appear in its replies.
-pub const ASKED: &str = "asked";
 
 /// The type of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,18 +28,10 @@ pub enum Part {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Process {
+    pub instance: Instance,
     pub part: Part,
-    /// `ip:port`, or [`ASKED`] for the sentinel that replied.
-    pub addr: String,
-    /// Whether the process was down when the output was captured.
-    pub down: bool,
     /// The priority of a replica. Zero means that it is never promoted.
     pub priority: u32,
-    pub host: String,
-    pub rack: Option<String>,
-    pub zone: Option<String>,
-    /// Other hosts that the process may run on, if its host is unknown.
-    pub maybe: Vec<String>,
     /// Whether this is a sentinel that sends hello messages but cannot be reached by the sentinel
     /// that replied.
     pub greets: bool,
@@ -144,111 +134,49 @@ pub fn is_sentinel(text: &str) -> bool {
     is_about_sentinels(text)
 }
 
-impl Process {
-    /// Returns `None` for the sentinel that replied, which does not list itself.
-    pub(super) fn listed_address(&self) -> Option<&str> {
-        (self.addr != ASKED).then_some(&self.addr)
-    }
-
-    fn placed(&self) -> Placed<'_> {
-        let rack = self.rack.as_deref();
-        let zone = self.zone.as_deref();
-        Placed { addr: &self.addr, host: &self.host, rack, zone, maybe: &self.maybe }
+impl Instances for Watch {
+    fn instances(&self) -> impl Iterator<Item = &Instance> {
+        self.processes.iter().map(|process| &process.instance)
     }
 }
 
 impl Watch {
-    /// Interprets the output of the SENTINEL commands. Also returns the address of the sentinel
-    /// that replied. The notes are in `lang`.
+    #[cfg(test)]
+    pub fn read(file: &str, text: &str) -> Result<Watch, Vec<Error>> {
+        Watch::of(&Reading::of(file, text)?, Lang::current())
+    }
+
+    /// Interprets the output of the SENTINEL commands. The notes are in `lang`.
     ///
     /// # Errors
     /// Returns all errors, with their line numbers.
-    #[cfg(test)]
-    pub fn read(file: &str, text: &str) -> Result<Watch, Vec<Error>> {
-        let reading = Reading::of(file, text)?;
-        let (watch, _asked) = Watch::of(&reading, Lang::current())?;
+    pub(crate) fn of(reading: &Reading<'_>, lang: Lang) -> Result<Watch, Vec<Error>> {
+        let watch = lang.scope(|| read(reading))?;
+        reject_twins(reading.name, watch.instances().map(|it| it.place.host.as_str()))?;
         Ok(watch)
     }
 
-    /// Parses the output of the SENTINEL commands.
-    ///
-    /// # Errors
-    /// Returns all errors, with their line numbers.
-    pub(crate) fn of(
-        reading: &Reading<'_>,
-        lang: Lang,
-    ) -> Result<(Watch, Option<Address>), Vec<Error>> {
-        let (watch, asked) = lang.scope(|| read(reading))?;
-        reject_twins(reading.name, watch.processes.iter().map(|process| process.host.as_str()))?;
-        Ok((watch, asked))
-    }
-
-    /// Sets each process's host, rack and zone from a host map (see `places` for the format). In
-    /// the map, [`ASKED`] refers to the sentinel that replied.
-    ///
-    /// # Errors
-    /// Same as `places`.
-    pub fn place(
-        &mut self,
-        name: &str,
-        text: &str,
-        asked: Option<&Address>,
-        lang: Lang,
-    ) -> Result<(), Vec<Error>> {
-        // The map can refer to the queried sentinel as `ASKED`, or by its address if that is known.
-        let key = |process: &Process| match asked {
-            Some(Address { host, port }) if process.addr == ASKED => ProcessNames {
-                addr: format!("{host}:{port}"),
-                id: ASKED.into(),
-                hostname: String::new(),
-            },
-            _ => ProcessNames {
-                addr: process.addr.clone(),
-                id: String::new(),
-                hostname: process.host.clone(),
-            },
-        };
-        let (found, notes) =
-            places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
-        self.notes.extend(notes.iter().map(|note| note.get(lang).to_string()));
-        for (process, at) in self.processes.iter_mut().zip(found) {
-            process.host = at.host;
-            process.rack = at.rack;
-            process.zone = at.zone;
-            process.maybe.clear();
-        }
+    /// Applies a host map. See [`place`] for its format and its errors.
+    pub(crate) fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+        let instances = self.processes.iter_mut().map(|process| &mut process.instance);
+        self.notes.extend(place(name, text, instances.collect(), lang)?);
         Ok(())
-    }
-
-    /// Returns every unit (node, host, rack or zone) that contains at least one process.
-    pub fn units(&self) -> Vec<Unit> {
-        units_of(&self.processes.iter().map(Process::placed).collect::<Vec<_>>())
     }
 
     /// Returns the entries of `notes` in JSON that are about unusual data and assumptions.
     pub(crate) fn json_notes(&self) -> Vec<String> {
-        let guess = self.processes.iter().find(|process| !process.maybe.is_empty()).map(|process| {
+        let guess = self.instances().find(|it| it.known_host().is_none()).map(|instance| {
             format!(
                 "the place of the sentinel that was asked is unknown: it may run on {}. The worst \
                  case is taken until a line `{ASKED} HOST` in --hosts FILE names it",
-                process.maybe.join(" or ")
+                instance.maybe.join(" or ")
             )
         });
         guess.into_iter().chain(self.notes.iter().cloned()).collect()
     }
 
-    /// Returns the processes whose host is unknown.
-    pub(crate) fn unplaced(&self) -> BTreeSet<usize> {
-        (0..self.processes.len()).filter(|&index| !self.processes[index].maybe.is_empty()).collect()
-    }
-
-    /// Returns the processes that are down.
-    pub(crate) fn down(&self) -> BTreeSet<usize> {
-        (0..self.processes.len()).filter(|&index| self.processes[index].down).collect()
-    }
-
     pub(crate) fn is_master_down(&self) -> bool {
-        self.processes_of(Part::Master).any(|process| process.down)
+        self.processes_of(Part::Master).any(|process| process.instance.is_down)
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
@@ -265,7 +193,7 @@ impl Watch {
     /// Returns whether the queried sentinel is only assumed to run on one of these units.
     pub(crate) fn is_guess(&self, units: &[Unit]) -> bool {
         let is_guessed = |&index: &usize| {
-            units.iter().any(|unit| unit.is_guess_for(index, &self.processes[index].host))
+            units.iter().any(|unit| unit.is_guess_for(index, &self.processes[index].instance))
         };
         self.unplaced().iter().any(is_guessed)
     }
@@ -273,7 +201,10 @@ impl Watch {
     /// Returns whether a process is a replica that is eligible for promotion.
     pub(super) fn is_promotable(&self, index: usize) -> bool {
         let process = &self.processes[index];
-        process.part == Part::Replica && process.priority > 0 && !process.stale && !process.down
+        process.part == Part::Replica
+            && process.priority > 0
+            && !process.stale
+            && !process.instance.is_down
     }
 
     fn processes_of(&self, part: Part) -> impl Iterator<Item = &Process> {
@@ -314,7 +245,8 @@ impl Watch {
     }
 
     fn survivors(&self, lost: &BTreeSet<usize>) -> Survivors {
-        let lives = |index: usize| !lost.contains(&index) && !self.processes[index].down;
+        let lives =
+            |index: usize| !lost.contains(&index) && !self.processes[index].instance.is_down;
         let all = self.processes_of(Part::Sentinel).count();
         let living = || (0..self.processes.len()).filter(|&index| lives(index));
         Survivors {
@@ -420,11 +352,13 @@ pub(super) mod tests {
             let lead = if line == "name" { "1) " } else { "   " };
             shown += &format!("{lead}{:>2}) \"{line}\"\n", i + 1);
         }
-        let read = Watch::read("s", &shown).unwrap();
+        let mut read = Watch::read("s", &shown).unwrap();
+        // Only the prompt has the address of the sentinel, and loopback says nothing of its host.
+        let asked = read.processes[5].instance.alias.take().unwrap();
+        assert_eq!(asked.to_string(), "127.0.0.1:26379");
         assert_eq!((read.processes, read.notes.len()), (watch.processes, 1));
-        // The prompt may contain the address of the sentinel.
         let read = Watch::read("s", &shown.replacen("127.0.0.1", "10.0.0.3", 1)).unwrap();
-        assert_eq!((read.processes[5].host.as_str(), read.unplaced().len()), ("10.0.0.3", 0));
+        assert_eq!(read.processes[5].instance.known_host(), Some("10.0.0.3"));
     }
 
     proptest! {

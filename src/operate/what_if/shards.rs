@@ -54,12 +54,12 @@ pub struct LossSummary {
 impl Shards {
     pub fn of(layout: &Layout) -> Shards {
         let mut by_name: Vec<usize> = (0..layout.members.len()).collect();
-        by_name.sort_by_key(|&node| &layout.members[node].id);
+        by_name.sort_by_key(|&node| &layout.members[node].instance.id);
         let member = |(node, member): (usize, &Member)| ShardMember {
             master: member.master,
             slots: member.owned(),
             original_owner: node,
-            is_promotable: !member.no_failover && !member.failing,
+            is_promotable: !member.no_failover && !member.instance.is_down,
             rank: 0,
         };
         let mut nodes: Vec<ShardMember> = layout.members.iter().enumerate().map(member).collect();
@@ -292,6 +292,7 @@ impl Aftermath {
 pub(super) mod tests {
     use proptest::prelude::*;
 
+    use super::super::instance::Instance;
     use super::super::loss::recovered;
     use super::*;
     use crate::support::fuzz;
@@ -305,21 +306,12 @@ pub(super) mod tests {
             let mut members = Vec::new();
             let mut add = |host: usize, master, slots, no_failover| {
                 let node = members.len();
-                members.push(Member {
-                    // Scramble the ids so that they do not sort in node order.
-                    id: format!("{:040x}", node * 7 % 31),
-                    addr: format!("10.0.0.{}:7000", node + 1),
-                    master,
-                    slots,
-                    no_failover,
-                    failing: false,
-                    host: format!("h{host}"),
-                    rack: Some(format!("r{}", host / 2)),
-                    zone: None,
-                    maybe: Vec::new(),
-                    hostname: String::new(),
-                    tls: false,
-                });
+                let mut instance =
+                    Instance::new(format!("10.0.0.{}:7000", node + 1), format!("h{host}"));
+                // Scramble the ids so that they do not sort in node order.
+                instance.id = format!("{:040x}", node * 7 % 31);
+                instance.place.rack = Some(format!("r{}", host / 2));
+                members.push(Member { instance, master, slots, no_failover, tls: false });
                 node
             };
             let owners = shards.iter().skip(1).filter(|(.., owns)| *owns).count() + 1;

@@ -3,7 +3,7 @@
 use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::analysis::advice::standing::Standing;
 use crate::analysis::explain::{outage::names, waits_for};
-use crate::operate::what_if::{answers::MAX_HELLO_AGE_MS, sentinels::ASKED};
+use crate::operate::what_if::{answers::MAX_HELLO_AGE_MS, instance::ASKED};
 use engine::base::{Dur, Error, Id as _, error, text};
 use engine::check;
 use engine::redis::rules::Version;

@@ -5,6 +5,7 @@
 //! masters, surviving replicas and spare votes, and the same fault and timeouts. Only one loss
 //! from each equivalence class is simulated.
 
+use super::instance::Instances as _;
 use crate::support::job::Job;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -167,8 +168,8 @@ impl<'a> Survey<'a> {
     pub fn new(layout: &'a Layout, with_doubles: bool, observer: &impl Observer) -> Survey<'a> {
         let units = layout.units();
         let shards = Shards::of(layout);
-        let already_down = layout.failing();
-        let unplaced = layout.unplaced().collect();
+        let already_down = layout.down();
+        let unplaced = layout.unplaced();
         let mut survey = Survey {
             layout,
             units,
@@ -485,8 +486,8 @@ impl<'a> Survey<'a> {
         let members = &self.layout.members;
         let mut guessed = Vec::new();
         for &node in &self.unplaced {
-            if self.lost(case).any(|unit| unit.is_guess_for(node, &members[node].host)) {
-                guessed.push(members[node].addr.as_str());
+            if self.lost(case).any(|unit| unit.is_guess_for(node, &members[node].instance)) {
+                guessed.push(members[node].instance.addr.as_str());
             }
         }
         (case.summary.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))

@@ -10,9 +10,9 @@ use super::loss::{Kind, Unit};
 use super::outages::{Downtime, Outages};
 use super::shards::Shards;
 use super::survey::Observer;
+use super::trouble::ip;
 use crate::slot::SlotSet;
 use crate::support::parallel::{par_filter_map, par_map, try_par_map};
-use engine::base::Address;
 use engine::base::{Dur, Error, Id as _, SimTime, error};
 use engine::params::Config;
 use engine::redis::rules::Rules;
@@ -45,12 +45,6 @@ pub(super) enum ReplicaMigration {
     Off,
 }
 
-/// Returns the address of the simulated node with this index.
-pub(super) fn node_ip(index: usize) -> Address {
-    const NODES_PER_SUBNET: usize = 250;
-    Address::v4(10, 0, (index / NODES_PER_SUBNET) as u8, (index % NODES_PER_SUBNET + 1) as u8)
-}
-
 /// Returns a plan of the cluster on a local network, with a separate address for each node.
 pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
     let rules = Arc::new(Rules::of(layout.version));
@@ -61,7 +55,7 @@ pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
         conf.cluster_node_timeout = node_timeout_ms;
         conf.save.clear();
         NodeSpec {
-            ip: node_ip(index),
+            ip: ip(0, index),
             start: Start::Random(Dur::secs(1)),
             rules: rules.clone(),
             ..NodeSpec::new(format!("n{}", index + 1), conf)

@@ -1,5 +1,6 @@
 //! Finds temporary failures after which a cluster has new single points of failure.
 
+use super::instance::Instances as _;
 use super::layout::Layout;
 use super::loss::{Class, Unit};
 use super::shards::Shards;

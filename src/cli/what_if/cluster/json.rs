@@ -2,13 +2,14 @@
 
 use serde::{Serialize, Serializer};
 
-use super::{ClusterFindings, failing_addresses};
+use super::ClusterFindings;
 use crate::cli::what_if::already_down_note;
 use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
 use crate::cli::what_if::report::Interruption;
 use crate::cli::what_if::rows::CLASSES;
 use crate::operate::what_if::Class;
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::loopback::GuessedHosts;
 use crate::operate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
 use crate::operate::what_if::proof::Proof;
@@ -72,13 +73,13 @@ impl ClusterFindings<'_> {
         let advice = &self.advice;
         let layout = self.survey.layout;
         let mut notes = self.present.json_notes();
-        notes.extend(already_down_note(&failing_addresses(layout)));
-        notes.extend(GuessedHosts::of(&layout.members).map(|guess| guess.json_note()));
+        notes.extend(already_down_note(&layout.down_addresses()));
+        notes.extend(GuessedHosts::of(layout).map(|guess| guess.json_note()));
         notes.extend(layout.notes.iter().cloned());
         notes.extend(advice.rejection.as_ref().and_then(Rejection::why_withheld));
         ClusterReportJson {
             present: self.present.json(),
-            already_failing: failing_addresses(layout),
+            already_failing: layout.down_addresses(),
             plan: advice.plan.as_ref().map(RehearsedProcedure::json).unwrap_or_default(),
             double: CasesJson { findings: self, cases: &self.survey.doubles },
             extract: self.survey.uses_extracts().then_some(true),

@@ -18,7 +18,7 @@ use crate::operate::what_if::advice::cluster::{ClusterAdvice, find_advice, is_ma
 use crate::operate::what_if::evidence::Reading;
 use crate::operate::what_if::loss::{Kind, Unit};
 use crate::operate::what_if::survey::{Case, Losses, Survey};
-use crate::operate::what_if::trouble::{Objection, Surveyed};
+use crate::operate::what_if::trouble::Objection;
 use crate::operate::what_if::{Class, Layout};
 use engine::base::Error;
 
@@ -52,9 +52,7 @@ pub(super) fn run(
     if !present.needs_survey(args) {
         return conclude(&present, args, SurveyResult::skipped(&job));
     }
-    let members = layout.members.iter();
-    let surveyed = members.map(|m| Surveyed { address: &m.addr, id: &m.id, is_down: m.failing });
-    present.prepare_survey(args, &reading.evidence, &Vec::from_iter(surveyed));
+    present.prepare_survey(args, &reading.evidence, &layout);
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.submit_to(&mut present.examiner, &job);
     survey.simulate(Losses::Single, &present.examiner, args.node_timeout(), args.trials, &job)?;
@@ -92,10 +90,6 @@ pub(super) fn run(
 
 fn first_objection<'s>(survey: &'s Survey<'_>) -> Option<&'s Objection> {
     survey.singles.iter().find_map(|case| survey.objection(case))
-}
-
-fn failing_addresses(layout: &Layout) -> Vec<&str> {
-    layout.members.iter().filter(|m| m.failing).map(|m| m.addr.as_str()).collect()
 }
 
 impl ClusterFindings<'_> {

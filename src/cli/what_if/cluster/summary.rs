@@ -1,12 +1,11 @@
 //! Describes the findings on a cluster in the terms of the report for people.
 
-use std::collections::BTreeSet;
-
-use super::{ClusterFindings, failing_addresses, first_objection};
+use super::{ClusterFindings, first_objection};
 use crate::cli::what_if::repair::Repair;
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::loopback::GuessedHosts;
 use crate::operate::what_if::loss::Unit;
 use crate::operate::what_if::survey::{Case, MOST_NODES};
@@ -17,9 +16,7 @@ use engine::base::{Dur, tr};
 impl ClusterFindings<'_> {
     pub(super) fn summary(&self) -> SurveySummary<'_> {
         let ClusterFindings { args, survey, .. } = self;
-        let layout = survey.layout;
-        let placed = layout.members.iter().filter(|m| m.maybe.is_empty());
-        let hosts = placed.map(|m| &m.host).collect::<BTreeSet<_>>().len();
+        let hosts = survey.layout.count_known_hosts();
         SurveySummary {
             subject: tr!("cluster", "集群"),
             deployment: self.describe_deployment(hosts),
@@ -56,8 +53,8 @@ impl ClusterFindings<'_> {
     fn notes(&self) -> Vec<String> {
         let ClusterFindings { args, survey, .. } = self;
         let layout = survey.layout;
-        let mut notes = Vec::from_iter(already_down_note(&failing_addresses(layout)));
-        notes.extend(GuessedHosts::of(&layout.members).map(|guess| guess.note()));
+        let mut notes = Vec::from_iter(already_down_note(&layout.down_addresses()));
+        notes.extend(GuessedHosts::of(layout).map(|guess| guess.note()));
         notes.extend(layout.notes.iter().cloned());
         if !args.single && layout.members.len() > MOST_NODES {
             notes.push(tr!(

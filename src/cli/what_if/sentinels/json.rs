@@ -2,12 +2,13 @@
 
 use serde::Serialize;
 
-use super::{SentinelCase, SentinelFindings, failing_addresses};
+use super::{SentinelCase, SentinelFindings};
 use crate::cli::what_if::already_down_note;
 use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
 use crate::cli::what_if::report::Interruption;
 use crate::operate::what_if::Class;
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
 use crate::operate::what_if::proof::Proof;
 
@@ -45,7 +46,7 @@ impl SentinelFindings<'_> {
     pub(super) fn json(&self) -> SentinelReportJson<'_> {
         let SentinelFindings { watch, advice, .. } = self;
         let mut notes = self.present.json_notes();
-        notes.extend(already_down_note(&failing_addresses(watch)));
+        notes.extend(already_down_note(&watch.down_addresses()));
         notes.extend(watch.json_notes());
         notes.extend(self.present.unchecked.note());
         notes.extend(advice.rejection.as_ref().and_then(Rejection::why_withheld));
@@ -54,7 +55,7 @@ impl SentinelFindings<'_> {
             master: &watch.name,
             quorum: watch.quorum,
             rules: version_name(watch.version),
-            already_down: failing_addresses(watch),
+            already_down: watch.down_addresses(),
             single: self.singles.iter().map(SentinelCase::json).collect(),
             double: self.doubles.iter().map(SentinelCase::json).collect(),
             plan: advice.plan.as_ref().map(RehearsedProcedure::json).unwrap_or_default(),

@@ -18,14 +18,15 @@ use crate::cli::options::Format;
 use crate::cli::output;
 use crate::operate::what_if::Class;
 use crate::operate::what_if::advice::sentinels::{SentinelAdvice, find_advice, no_advice};
-use crate::operate::what_if::evidence::{Address, Evidence, Reading};
+use crate::operate::what_if::evidence::{Evidence, Reading};
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::loss::{ClassReason, Unit, are_two};
 use crate::operate::what_if::outages::{Downtime, Outages};
 use crate::operate::what_if::promotion::HinderedServer;
 use crate::operate::what_if::sentinels::{Judged, Watch};
 use crate::operate::what_if::survey::Observer as _;
 use crate::operate::what_if::trial::{fault_of, outages_in};
-use crate::operate::what_if::trouble::{Examiner, Objection, Surveyed};
+use crate::operate::what_if::trouble::{Examiner, Objection};
 use engine::base::{Error, Lang, tr};
 
 /// A failure to examine: that of one node, host, rack or zone, or of two at the same time.
@@ -57,13 +58,13 @@ pub(super) fn run(
     job: Job,
 ) -> Result<ExitCode, Error> {
     let lang = args.format.lang();
-    let (mut watch, asked) = match Watch::of(reading, lang).map_err(join_errors) {
-        Ok(read) => read,
+    let mut watch = match Watch::of(reading, lang).map_err(join_errors) {
+        Ok(watch) => watch,
         Err(error) => return partial::report_without_layout(args, reading, present, error),
     };
     watch.version = args.version_of(reading.text);
     if let Some(hosts) = hosts {
-        watch.place(&hosts.name, &hosts.text, asked.as_ref(), lang).map_err(join_errors)?;
+        watch.place(&hosts.name, &hosts.text, lang).map_err(join_errors)?;
     }
     if args.given_node_timeout.is_some() {
         output::warn(tr!(
@@ -75,7 +76,7 @@ pub(super) fn run(
     if !present.needs_survey(args) {
         return conclude(&present, args, SurveyResult::skipped(&job));
     }
-    let findings = survey(args, &watch, asked.as_ref(), &reading.evidence, present, &job);
+    let findings = survey(args, &watch, &reading.evidence, present, &job);
     let summary = findings.summary(args.show, args.known_version(reading.text));
     match args.format {
         Format::Text => trouble::show_next(summary.present, &summary.report(args))?,
@@ -88,7 +89,6 @@ pub(super) fn run(
 fn survey<'a>(
     args: &WhatIfArgs,
     watch: &'a Watch,
-    asked: Option<&Address>,
     evidence: &Evidence,
     mut present: CurrentState,
     job: &Job,
@@ -99,9 +99,7 @@ fn survey<'a>(
     let mut singles: Vec<SentinelCase> =
         units.iter().map(|u| SentinelCase::of(watch, vec![u.clone()])).collect();
     let mut doubles = if args.single { Vec::new() } else { double_failures(watch, &units) };
-    let processes = watch.processes.iter();
-    let surveyed = processes.map(|p| Surveyed { address: &p.addr, id: "", is_down: p.down });
-    present.prepare_survey(args, evidence, &Vec::from_iter(surveyed));
+    present.prepare_survey(args, evidence, watch);
     let promotions = present.unchecked.check_promotions(watch, evidence);
     for cases in [&mut singles, &mut doubles] {
         submit(cases, &down, &mut present.examiner, job);
@@ -125,7 +123,7 @@ fn survey<'a>(
     }
     simulate_all(&mut singles, &slowest, &present.examiner, args.trials, job);
     let advice = if job.goes_on() && present.is_healthy() && !is_overruled {
-        args.format.lang().scope(|| find_advice(watch, asked, evidence, job))
+        args.format.lang().scope(|| find_advice(watch, evidence, job))
     } else {
         let fatal = count_of(&singles, Class::Fatal);
         SentinelAdvice { fatal, ..no_advice(watch) }
@@ -212,8 +210,4 @@ fn double_failures(watch: &Watch, units: &[Unit]) -> Vec<SentinelCase> {
         }
     }
     doubles
-}
-
-fn failing_addresses(watch: &Watch) -> Vec<&str> {
-    watch.processes.iter().filter(|p| p.down).map(|p| p.addr.as_str()).collect()
 }

@@ -1,9 +1,9 @@
 //! Describes the findings on a master with sentinels in the terms of the report for people.
 
 use crate::operate::what_if::advice::FatalCounts;
-use std::collections::BTreeSet;
+use crate::operate::what_if::instance::{ASKED, Instances as _};
 
-use super::{SentinelCase, SentinelFindings, count_of, failing_addresses};
+use super::{SentinelCase, SentinelFindings, count_of};
 use crate::cli::what_if::repair::Repair;
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
@@ -11,7 +11,7 @@ use crate::cli::what_if::{already_down_note, assumptions};
 use crate::operate::what_if::Class;
 use crate::operate::what_if::advice::sentinels::fatal_after_failover;
 use crate::operate::what_if::loss::ClassReason;
-use crate::operate::what_if::sentinels::{ASKED, Part};
+use crate::operate::what_if::sentinels::Part;
 use crate::support::report::counted;
 use engine::base::{Dur, tr};
 use engine::redis::rules::Version;
@@ -22,13 +22,11 @@ impl SentinelFindings<'_> {
         show: Option<usize>,
         known_version: Option<Version>,
     ) -> SurveySummary<'_> {
-        let watch = self.watch;
-        let placed = watch.processes.iter().filter(|p| p.maybe.is_empty());
         SurveySummary {
             subject: tr!("deployment", "这套部署"),
             deployment: self.describe_deployment(known_version),
             options: "--hosts, --version",
-            hosts: placed.map(|p| &p.host).collect::<BTreeSet<_>>().len(),
+            hosts: self.watch.count_known_hosts(),
             present: &self.present,
             notes: self.notes(),
             singles: self.rows(&self.singles, usize::MAX),
@@ -61,7 +59,7 @@ impl SentinelFindings<'_> {
 
     fn notes(&self) -> Vec<String> {
         let watch = self.watch;
-        let mut notes = Vec::from_iter(already_down_note(&failing_addresses(watch)));
+        let mut notes = Vec::from_iter(already_down_note(&watch.down_addresses()));
         if !watch.unplaced().is_empty() {
             notes.push(tr!(
                 "The host of the queried sentinel is unknown, so the worst case is assumed. Add \

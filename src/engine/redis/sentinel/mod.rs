@@ -31,6 +31,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 // The submodules import many of these names from here.
 use self::clients::Client;
+pub use self::select::max_link_down;
 use self::state::{
     FailoverState, Group, GroupId, Instance, InstanceFlags, InstanceId, Link, LinkId, Ms, Pending,
     Role, Slab, place, time_since,

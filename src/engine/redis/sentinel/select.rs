@@ -7,6 +7,12 @@ use super::{
 };
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 
+/// Returns for how long a replica's link may have been down, if it is to be promoted. `down_for` is
+/// the time since the sentinel marked the master as down.
+pub fn max_link_down(down_after: Ms, down_for: Ms) -> Ms {
+    down_after.saturating_mul(10).saturating_add(down_for)
+}
+
 impl Sentinel {
     /// Returns why a replica is ineligible for promotion, or `None` if it is eligible.
     ///
@@ -18,12 +24,13 @@ impl Sentinel {
         now: Ms,
     ) -> Option<Unfit> {
         let master = self.master(group_id);
-        let mut max_link_down = master.down_after * 10;
+        let mut down_for = 0;
         let mut info_validity = self.periods.info * 3;
         if master.has_any(InstanceFlags::S_DOWN) {
-            max_link_down += time_since(master.s_down_since, now);
+            down_for = time_since(master.s_down_since, now);
             info_validity = self.periods.ping * 5;
         }
+        let max_link_down = max_link_down(master.down_after, down_for);
         let replica = &self.instances[replica_id];
         let link = self.link(replica_id);
         let reasons = [

@@ -3,6 +3,7 @@
 use super::{FatalCounts, MAX_MOVES};
 use crate::operate::what_if::evidence::Evidence;
 use crate::operate::what_if::grow::{add_host, add_masters};
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::moves::repair_while;
 use crate::operate::what_if::procedure::cluster::{ClusterChange, rehearse};
 use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
@@ -101,5 +102,5 @@ fn fatal_count(layout: &Layout) -> usize {
 }
 
 pub(crate) fn is_master_down(layout: &Layout) -> bool {
-    layout.voters().any(|k| layout.members[k].failing)
+    layout.voters().any(|k| !layout.is_running(k))
 }

@@ -2,7 +2,7 @@
 //! sentinels.
 
 use super::MAX_MOVES;
-use crate::operate::what_if::evidence::{Address, Evidence};
+use crate::operate::what_if::evidence::Evidence;
 use crate::operate::what_if::procedure::sentinel::procedure;
 use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
 use crate::operate::what_if::proof::Proof;
@@ -30,17 +30,12 @@ pub(crate) struct SentinelAdvice {
 }
 
 /// Finds changes that remove single points of failure, and rehearses them.
-pub(crate) fn find_advice(
-    watch: &Watch,
-    asked: Option<&Address>,
-    evidence: &Evidence,
-    job: &Job,
-) -> SentinelAdvice {
+pub(crate) fn find_advice(watch: &Watch, evidence: &Evidence, job: &Job) -> SentinelAdvice {
     let (changes, after) = repair(watch, MAX_MOVES);
     if changes.is_empty() {
         return no_advice(watch);
     }
-    let rehearsed = procedure(watch, asked, &changes).rehearse(job);
+    let rehearsed = procedure(watch, &changes).rehearse(job);
     let plan = match approve(rehearsed, evidence, Some(&watch.name)) {
         Ok(plan) => plan,
         Err(rejection) => return SentinelAdvice { rejection: Some(rejection), ..no_advice(watch) },

@@ -10,6 +10,7 @@ use super::{Procedure, RehearsedProcedure};
 use crate::analysis::advice::copies::CopySource;
 use crate::analysis::advice::directory::Contact;
 use crate::analysis::advice::remedy::{Condition, RemedyStep, StepArgument};
+use crate::operate::what_if::instance::{Instance, Instances as _};
 use crate::operate::what_if::layout::{Layout, Member};
 use crate::operate::what_if::moves::{Deed, Move};
 use crate::operate::what_if::survey::Observer;
@@ -36,13 +37,13 @@ impl ClusterChange {
     /// Changes the roles in a layout. Afterwards it shows which masters have slots, but not which.
     pub(super) fn apply(&self, layout: &mut Layout) {
         match self {
-            ClusterChange::Join(host) => {
-                layout.members.push(Member { host: host.clone(), ..Member::default() })
-            }
+            ClusterChange::Join(host) => layout
+                .members
+                .push(Member { instance: Instance::new("", host), ..Member::default() }),
             ClusterChange::Detach(node) => layout.members[*node].master = None,
             ClusterChange::Rebalance => {
                 for member in &mut layout.members {
-                    if member.master.is_none() && !member.failing {
+                    if member.master.is_none() && !member.instance.is_down {
                         // One slot is enough to make it a voter.
                         member.slots = vec![(0, 0)];
                     }
@@ -83,7 +84,7 @@ fn write(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Proc
     let mut writer = ClusterStepWriter {
         procedure: empty_procedure(layout, tasks, node_timeout_ms),
         layout: layout.clone(),
-        contact: layout.voters().find(|&index| !layout.members[index].failing).unwrap_or(0),
+        contact: layout.voters().find(|&index| layout.is_running(index)).unwrap_or(0),
         new_masters: BTreeSet::new(),
         reassigned: BTreeSet::new(),
         departures: Vec::new(),
@@ -102,7 +103,7 @@ fn write(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Proc
 fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Procedure {
     let mut procedure =
         Procedure::new(plan(layout, tasks, node_timeout_ms), contacts(layout, tasks));
-    for node in layout.failing() {
+    for node in layout.down() {
         let kill = Action::Kill { node: procedure.name(HostId::new(node)) };
         procedure.prologue.push((kill, Dur::ZERO));
     }
@@ -114,17 +115,17 @@ fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u6
 }
 
 fn contacts(layout: &Layout, tasks: &[ClusterChange]) -> Vec<Contact> {
-    let has_remote = layout.members.iter().any(|member| is_remote(&member.addr));
+    let has_remote = layout.instances().any(|instance| is_remote(&instance.addr));
     let mut entries = Vec::new();
     for (node, member) in layout.members.iter().enumerate() {
         let mut contact = Contact {
-            id: Some(member.id.clone()),
+            id: Some(member.instance.id.clone()),
             is_tls: member.tls,
-            machine: member.maybe.is_empty().then(|| member.host.clone()),
-            ..existing_contact(&member.addr, has_remote)
+            machine: member.instance.known_host().map(String::from),
+            ..existing_contact(&member.instance.addr, has_remote)
         };
         let source = match member.master {
-            _ if member.failing => CopySource::Files,
+            _ if member.instance.is_down => CopySource::Files,
             Some(_) => CopySource::Master,
             None => CopySource::Memory,
         };
@@ -370,7 +371,7 @@ impl ClusterStepWriter {
         let mut procedure = self.procedure;
         procedure.goal.masters = self.layout.voters().map(HostId::new).collect();
         for (index, member) in self.layout.members.iter().enumerate() {
-            if member.failing {
+            if member.instance.is_down {
                 continue;
             }
             let node = HostId::new(index);

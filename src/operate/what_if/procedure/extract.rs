@@ -36,7 +36,7 @@ pub(super) fn extract(layout: &Layout, tasks: &[ClusterChange]) -> (Layout, Vec<
     for &node in &nodes {
         match layout.members.get(node) {
             Some(old) => members.push(Member { master: old.master.map(new_index), ..old.clone() }),
-            None => changes.push(ClusterChange::Join(after.members[node].host.clone())),
+            None => changes.push(ClusterChange::Join(after.host(node).into())),
         }
     }
     // Every slot needs an owner, or the cluster would be down.

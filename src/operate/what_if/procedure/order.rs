@@ -66,12 +66,12 @@ fn can_leave(layout: &Layout, node: usize) -> bool {
 }
 
 pub(crate) fn running_replicas(layout: &Layout, master: usize) -> Vec<usize> {
-    layout.replicas(master).filter(|&k| !layout.members[k].failing).collect()
+    layout.replicas(master).filter(|&k| layout.is_running(k)).collect()
 }
 
 /// Returns the masters with slots that have no running replica.
 pub(super) fn orphans(layout: &Layout) -> Vec<usize> {
-    let running = layout.members.iter().filter(|m| !m.failing);
+    let running = layout.members.iter().filter(|m| !m.instance.is_down);
     let followed: BTreeSet<usize> = running.filter_map(|m| m.master).collect();
     layout.voters().filter(|master| !followed.contains(master)).collect()
 }

@@ -2,6 +2,7 @@
 //!
 //! A [`Change`] refers to processes by their positions, which earlier changes shift or reuse.
 
+use crate::operate::what_if::instance::Instance;
 use crate::operate::what_if::rearrange::{Change, USUAL_PRIORITY};
 use crate::operate::what_if::sentinels::{Part, Process, Watch};
 use engine::base::Id as _;
@@ -86,8 +87,8 @@ impl Participants {
             let origin = Origin::StartedBy(number);
             if let Some((_, started)) = state.processes().find(|(it, _)| *it == origin) {
                 let process = Process {
+                    instance: Instance::new("", &started.instance.place.host),
                     part: started.part,
-                    host: started.host.clone(),
                     priority: USUAL_PRIORITY,
                     ..Process::default()
                 };

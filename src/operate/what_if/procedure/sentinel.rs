@@ -9,7 +9,7 @@ use super::participants::{Origin, Participant, Participants, TrackedWatch};
 use crate::analysis::advice::copies::CopySource;
 use crate::analysis::advice::directory::Contact;
 use crate::analysis::advice::remedy::{Condition, RemedyStep, StepArgument};
-use crate::operate::what_if::evidence::Address;
+use crate::operate::what_if::instance::Instances as _;
 use crate::operate::what_if::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use crate::operate::what_if::sentinels::{Part, Process, Watch};
 use engine::base::{Dur, Id as _, tr};
@@ -22,10 +22,10 @@ const MASTER: usize = 0;
 /// The time within which a sentinel has asked each server for INFO.
 const REFRESH: Dur = Dur::secs(11);
 
-/// Returns the procedure for some changes. `asked` is the address of the sentinel that replied.
-pub(crate) fn procedure(watch: &Watch, asked: Option<&Address>, changes: &[Change]) -> Procedure {
+/// Returns the procedure for some changes.
+pub(crate) fn procedure(watch: &Watch, changes: &[Change]) -> Procedure {
     let participants = Participants::of(watch, changes);
-    let mut procedure = empty_procedure(watch, &participants, asked);
+    let mut procedure = empty_procedure(watch, &participants);
     procedure.prologue = prologue(&procedure, watch, &participants);
     let state = TrackedWatch::new(watch);
     let mut writer = SentinelStepWriter { procedure, participants, state };
@@ -36,12 +36,8 @@ pub(crate) fn procedure(watch: &Watch, asked: Option<&Address>, changes: &[Chang
 }
 
 /// Returns a procedure without steps, for the present and the future processes.
-fn empty_procedure(
-    watch: &Watch,
-    participants: &Participants,
-    asked: Option<&Address>,
-) -> Procedure {
-    let has_remote = watch.processes.iter().any(|process| is_remote(&process.addr));
+fn empty_procedure(watch: &Watch, participants: &Participants) -> Procedure {
+    let has_remote = watch.instances().any(|instance| is_remote(&instance.addr));
     let processes = participants.iter().map(|(_, it)| it.process.clone()).collect();
     let mut plan = Watch { processes, ..watch.clone() }.plan();
     let mut entries = Vec::new();
@@ -55,11 +51,11 @@ fn empty_procedure(
         configure(&mut plan.nodes[node.index()], participant, numbering.all);
         let contact = if participant.is_new() {
             numbering.new += 1;
-            new_contact(&newcomer_name(process.part, numbering.new), &process.host)
+            new_contact(&newcomer_name(process.part, numbering.new), &process.instance.place.host)
         } else {
-            contact_of(process, asked, has_remote)
+            contact_of(process, has_remote)
         };
-        let machine = process.maybe.is_empty().then(|| process.host.clone());
+        let machine = process.instance.known_host().map(String::from);
         entries.push(Contact { is_sentinel, machine, ..contact });
     }
     Procedure::new(plan, entries)
@@ -91,9 +87,8 @@ fn newcomer_name(part: Part, number: usize) -> String {
     }
 }
 
-fn contact_of(process: &Process, asked: Option<&Address>, has_remote: bool) -> Contact {
-    let address = process.listed_address().map(String::from).or(asked.map(Address::to_string));
-    let mut contact = match address {
+fn contact_of(process: &Process, has_remote: bool) -> Contact {
+    let mut contact = match process.instance.known_address() {
         Some(address) => existing_contact(&address, has_remote),
         None => Contact {
             name: tr!("the sentinel that was asked", "被询问的哨兵"),
@@ -102,7 +97,7 @@ fn contact_of(process: &Process, asked: Option<&Address>, has_remote: bool) -> C
     };
     let source = match process.part {
         Part::Sentinel => return contact,
-        _ if process.down || process.stale => CopySource::Files,
+        _ if process.instance.is_down || process.stale => CopySource::Files,
         Part::Master => CopySource::Memory,
         Part::Replica => CopySource::Master,
     };
@@ -167,7 +162,7 @@ impl SentinelStepWriter {
     }
 
     fn running(&self, part: Part) -> Vec<HostId> {
-        self.nodes_where(&self.state, |it| it.part == part && !it.down && !it.stale)
+        self.nodes_where(&self.state, |it| it.part == part && !it.instance.is_down && !it.stale)
     }
 
     fn master(&self, state: &TrackedWatch) -> HostId {

@@ -15,6 +15,7 @@ use super::restart::{self, Restart};
 use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
 use crate::operate::what_if::Class;
 use crate::operate::what_if::evidence::{Address, Evidence};
+use crate::operate::what_if::instance::{Instance, Instances};
 use engine::base::{Dur, Id as _, tr};
 use engine::rerun::readiness::{Aftermath, Readiness, masters, readiness_without};
 use engine::rerun::{Budget, Workers};
@@ -53,14 +54,6 @@ pub(crate) struct Examiner {
     drills: BTreeMap<LossKind, Option<Aftermath>>,
     /// If restarts could not be tried, only those that are sure to lose everything, or else `None`.
     pub restarts: Option<Vec<Restart>>,
-}
-
-/// A process as the survey knows it.
-pub(crate) struct Surveyed<'a> {
-    pub address: &'a str,
-    /// Empty outside a cluster.
-    pub id: &'a str,
-    pub is_down: bool,
 }
 
 struct Process {
@@ -154,22 +147,22 @@ impl Examiner {
     }
 
     /// Learns the processes of the survey. Losses are sets of positions in this list.
-    pub fn introduce(&mut self, surveyed: &[Surveyed<'_>]) {
-        let found = Vec::from_iter(surveyed.iter().map(|process| self.find(process)));
+    pub fn introduce(&mut self, surveyed: &impl Instances) {
+        let found = Vec::from_iter(surveyed.instances().map(|process| self.find(process)));
         // A sentinel does not list itself, so it is the one that is left.
         let mut unlisted = (0..self.processes.len())
             .filter(|&index| self.processes[index].is_sentinel && !found.contains(&Some(index)));
-        for (process, &position) in surveyed.iter().zip(&found) {
+        for (process, &position) in surveyed.instances().zip(&found) {
             let position = position.or_else(|| unlisted.next());
             self.has_strangers |= position.is_none() && !process.is_down;
             self.positions.push(position);
         }
     }
 
-    fn find(&self, surveyed: &Surveyed<'_>) -> Option<usize> {
-        let by_id = self.processes.iter().position(|it| it.id.as_deref() == Some(surveyed.id));
+    fn find(&self, surveyed: &Instance) -> Option<usize> {
+        let by_id = self.processes.iter().position(|it| it.id.as_ref() == Some(&surveyed.id));
         by_id.or_else(|| {
-            let address = Address::parse(surveyed.address)?;
+            let address = Address::parse(&surveyed.addr)?;
             self.processes.iter().position(|it| it.address.as_ref() == Some(&address))
         })
     }

@@ -5,9 +5,7 @@ use super::node::ObservedNode;
 use super::symptom::Symptom;
 use super::takeover::declines;
 use engine::base::{Dur, tr};
-
-/// Sentinels pass over a replica whose link has been down for this many `down-after-milliseconds`.
-const MAX_LINK_DOWN_FACTOR: u64 = 10;
+use engine::redis::sentinel::max_link_down;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
@@ -89,8 +87,8 @@ impl Heir {
 /// `None` in a cluster, where a replica that lacks data never comes first anyway.
 fn longest_time_apart(deployment: &Deployment) -> Option<Dur> {
     let monitors = deployment.nodes.iter().filter_map(|node| node.spec.sentinel.as_ref());
-    let down_after = monitors.map(|conf| conf.masters[0].down_after_ms.unsigned_abs()).max()?;
-    Some(Dur::ms(down_after * MAX_LINK_DOWN_FACTOR))
+    let down_after = monitors.map(|conf| conf.masters[0].down_after_ms).max()?;
+    Some(Dur::ms(max_link_down(down_after, 0).unsigned_abs()))
 }
 
 /// Returns whether a replica does not get the writes of its master.

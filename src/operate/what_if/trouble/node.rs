@@ -11,7 +11,7 @@ use engine::params::{Config, Source};
 use engine::redis::rules::{Rules, Version};
 use engine::world::plan::{NodeSpec, Start};
 
-pub(super) const PORT: u16 = 6379;
+pub(crate) const PORT: u16 = 6379;
 const NODES_PER_SUBNET: usize = 250;
 
 /// A master pings its replicas every 10 s.
@@ -258,7 +258,7 @@ impl ObservedNode {
 }
 
 /// Returns an address for the simulated node with this position.
-pub(super) fn ip(network: u8, number: usize) -> engine::base::Address {
+pub(crate) fn ip(network: u8, number: usize) -> engine::base::Address {
     engine::base::Address::v4(
         10,
         network,

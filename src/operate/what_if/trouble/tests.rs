@@ -107,7 +107,7 @@ fn verdict(text: &str) -> String {
     };
     let layout = if is_sentinel(text) {
         let watch = Watch::of(&reading, Lang::En).ok();
-        format!("{:?}", watch.map(|(watch, _)| Watch { notes: Vec::new(), ..watch }))
+        format!("{:?}", watch.map(|watch| Watch { notes: Vec::new(), ..watch }))
     } else {
         format!("{:?}", Layout::of(&reading, Lang::En).ok().map(|layout| layout.members))
     };

@@ -2,11 +2,10 @@
 
 use crate::operate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
 use engine::base::Dur;
+use engine::redis::sentinel::max_link_down;
 
 /// A sentinel pings once per second, so a process that has replied within this time runs.
 const FRESH_MS: i64 = 2000;
-/// Sentinels pass over a replica whose link has been down for this many `down-after-milliseconds`.
-const MAX_LINK_DOWN_FACTOR: i64 = 10;
 
 pub(super) fn time(record: &Fields, name: &str) -> Dur {
     Dur::ms(record.number(name).unwrap_or(0).clamp(0, u32::MAX.into()) as u64)
@@ -29,8 +28,7 @@ pub(super) fn is_rejected(record: &Fields) -> bool {
 pub(super) fn is_too_old(replica: &Fields, master: &Fields) -> bool {
     let times = master.number("s-down-time").zip(master.number("down-after-milliseconds"));
     times.is_some_and(|(down, down_after)| {
-        let limit = down.saturating_add(down_after.saturating_mul(MAX_LINK_DOWN_FACTOR));
-        replica.number("master-link-down-time") > Some(limit)
+        replica.number("master-link-down-time") > Some(max_link_down(down_after, down))
     })
 }
 
