@@ -338,7 +338,7 @@ step_recordings() {
     compare T4 sentinel/T4                        # a failover by command
 }
 
-# The gate has the pairs of three releases.
+# `servers` has the pairs of three releases.
 step_upgrades() {
     install_older_servers
     cargo test --locked --test main verify::upgrades -- --ignored --nocapture | tee "$scratch/upgrades.log"

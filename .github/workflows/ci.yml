@@ -27,4 +27,4 @@ jobs:
           init-shell: none
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - run: .ci/run extended
