@@ -37,14 +37,6 @@ impl Instance {
         Instance { addr: addr.into(), place, ..Instance::default() }
     }
 
-    /// Returns `None` for the queried sentinel, unless the text shows where it was asked.
-    pub(super) fn known_address(&self) -> Option<String> {
-        if self.addr == ASKED {
-            return self.alias.as_ref().map(Address::to_string);
-        }
-        Some(self.addr.clone())
-    }
-
     pub(super) fn known_host(&self) -> Option<&str> {
         self.maybe.is_empty().then_some(&self.place.host)
     }

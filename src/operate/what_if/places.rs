@@ -54,8 +54,14 @@ pub(super) fn place(
     Ok(notes.iter().map(|note| note.get(lang).to_string()).collect())
 }
 
+/// A host map has no brackets around an IPv6 address.
+fn alias_in_map(instance: &Instance) -> Option<String> {
+    instance.alias.as_ref().map(|alias| format!("{}:{}", alias.host, alias.port))
+}
+
 fn name_in_errors(instance: &Instance) -> String {
-    instance.known_address().unwrap_or_else(|| ASKED.into())
+    let asked_at = alias_in_map(instance).filter(|_| instance.addr == ASKED);
+    asked_at.unwrap_or_else(|| instance.addr.clone())
 }
 
 fn match_lines(file: &str, text: &str, keys: &[&Instance]) -> Result<Matched, Vec<Error>> {
@@ -310,7 +316,7 @@ impl<'a> NameIndex<'a> {
             let mut add = |name: &str, precision| {
                 names.hosts.entry(normalize_name(name)).or_default().push((process, precision))
             };
-            let alias = key.alias.as_ref().map(|alias| format!("{}:{}", alias.host, alias.port));
+            let alias = alias_in_map(key);
             for address in std::iter::once(&key.addr).chain(&alias) {
                 add(address, Precision::Process);
                 if let Some((host, _)) = address.rsplit_once(':') {

@@ -361,6 +361,17 @@ pub(super) mod tests {
         assert_eq!(read.processes[5].instance.known_host(), Some("10.0.0.3"));
     }
 
+    #[test]
+    fn a_host_map_takes_the_name_that_its_error_gives_the_sentinel() {
+        let text = format!("[fd00::3]:26379> SENTINEL MASTERS\n{}", text());
+        let mut watch = Watch::read("s", &text).unwrap();
+        let map = "10.0.0.1 a\n10.0.0.2 b\n10.0.0.3 c\n";
+        let errors = watch.place("m", map, Lang::En).unwrap_err();
+        assert!(Error::listed(errors).to_string().contains("m: fd00::3:26379 has no line"));
+        watch.place("m", &format!("{map}fd00::3:26379 d\n"), Lang::En).unwrap();
+        assert_eq!(watch.processes[5].instance.known_host(), Some("d"));
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(fuzz::cases(300)))]
 

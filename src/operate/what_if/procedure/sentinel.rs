@@ -9,7 +9,8 @@ use super::participants::{Origin, Participant, Participants, TrackedWatch};
 use crate::analysis::advice::copies::CopySource;
 use crate::analysis::advice::directory::Contact;
 use crate::analysis::advice::remedy::{Condition, RemedyStep, StepArgument};
-use crate::operate::what_if::instance::Instances as _;
+use crate::operate::what_if::evidence::Address;
+use crate::operate::what_if::instance::{ASKED, Instance, Instances as _};
 use crate::operate::what_if::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use crate::operate::what_if::sentinels::{Part, Process, Watch};
 use engine::base::{Dur, Id as _, tr};
@@ -88,7 +89,10 @@ fn newcomer_name(part: Part, number: usize) -> String {
 }
 
 fn contact_of(process: &Process, has_remote: bool) -> Contact {
-    let mut contact = match process.instance.known_address() {
+    let Instance { addr, alias, .. } = &process.instance;
+    let address =
+        if addr == ASKED { alias.as_ref().map(Address::to_string) } else { Some(addr.clone()) };
+    let mut contact = match address {
         Some(address) => existing_contact(&address, has_remote),
         None => Contact {
             name: tr!("the sentinel that was asked", "被询问的哨兵"),
