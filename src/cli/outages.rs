@@ -16,7 +16,7 @@ use crate::analysis::explain::summary::Summary;
 use crate::slot::SLOTS;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use engine::base::tr;
-use engine::service::{Account, MIN_OUTAGE, Outage, Reason, Span};
+use engine::service::{Availability, MIN_OUTAGE, Outage, Reason, Span};
 use engine::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
@@ -74,7 +74,7 @@ impl OutageRow {
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
-    let all = summary.account.outages.len() + summary.account.splits().count();
+    let all = summary.availability.outages.len() + summary.availability.splits().count();
     let mut columns =
         vec![Column::right(tr!("from", "开始")), Column::right(tr!("lasted", "时长"))];
     if w.is_cluster() {
@@ -105,13 +105,13 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
 /// Returns at most `most` rows in chronological order. Times that are not over count as longest.
 fn longest_rows(w: &World, summary: &Summary, most: usize, most_causes: usize) -> Vec<OutageRow> {
     let rank = |span: Span| (span.is_over, Reverse(span.length()));
-    let mut outages = Vec::from_iter(&summary.account.outages);
+    let mut outages = Vec::from_iter(&summary.availability.outages);
     outages.sort_by_key(|outage| rank(outage.span));
     let mut rows = Vec::new();
     for outage in outages.iter().take(most) {
         rows.push(OutageRow::of_outage(w, outage, most_causes));
     }
-    for time in summary.account.splits() {
+    for time in summary.availability.splits() {
         let masters = outage::names(w, &time.masters);
         let cause = tr!("rival masters: {masters}", "并存的主节点：{masters}");
         rows.push(OutageRow::new(time.span, cause));
@@ -143,7 +143,7 @@ fn extent(outage: &Outage) -> String {
 
 /// Adds what else clients met: stalls, and why some were stuck.
 pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
-    if let Some(sentence) = stalls_sentence(&summary.account) {
+    if let Some(sentence) = stalls_sentence(&summary.availability) {
         report.text(sentence);
     }
     let mut by_setback: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -248,9 +248,9 @@ struct StuckJson<'a> {
 impl ServiceJson<'_> {
     /// Must be called in English.
     pub fn of<'a>(w: &'a World, blame: &Blame) -> ServiceJson<'a> {
-        let account = Account::of(w);
+        let availability = Availability::of(w);
         let mut two_masters = Vec::new();
-        for time in &account.two_masters {
+        for time in &availability.two_masters {
             let (from_ms, to_ms) = ends(w, time.span);
             let masters = names(w, &time.masters);
             two_masters.push(TwoMastersJson {
@@ -261,7 +261,7 @@ impl ServiceJson<'_> {
             });
         }
         let mut stuck_clients = Vec::new();
-        for stuck in account.stuck_clients(w) {
+        for stuck in availability.stuck_clients(w) {
             let (from_ms, to_ms) = ends(w, stuck.span);
             stuck_clients.push(StuckJson {
                 client: w.names.host_name(stuck.client),
@@ -272,10 +272,14 @@ impl ServiceJson<'_> {
             });
         }
         ServiceJson {
-            outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
-            downtime_ms: ms(account.downtime()),
-            outages: account.outages.iter().map(|outage| outage_json(w, outage, blame)).collect(),
-            stalls: account.stalls.iter().map(|stall| stall_json(w, stall)).collect(),
+            outage_ms: availability.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
+            downtime_ms: ms(availability.downtime()),
+            outages: availability
+                .outages
+                .iter()
+                .map(|outage| outage_json(w, outage, blame))
+                .collect(),
+            stalls: availability.stalls.iter().map(|stall| stall_json(w, stall)).collect(),
             two_masters,
             stuck_clients,
         }

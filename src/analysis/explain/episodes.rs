@@ -6,7 +6,7 @@ use super::losses::lost_writes;
 use engine::base::{Dur, SimTime};
 use engine::check::{self, Outcome, ledger::LossGroup};
 use engine::rerun::{Amount, first_master};
-use engine::service::{self, Account, Reason, Span};
+use engine::service::{self, Availability, Reason, Span};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::Entry;
@@ -46,7 +46,7 @@ impl Episode {
     pub fn all(outcome: &Outcome) -> Vec<Episode> {
         let w = &outcome.world;
         let mut all = Vec::new();
-        for outage in Account::of(w).outages {
+        for outage in Availability::of(w).outages {
             all.extend(outage.causes.iter().map(|&(cause, span)| Episode::outage(w, cause, span)));
         }
         let losses = lost_writes(w, &outcome.book).into_iter().filter(|it| !it.is_of_commands);

@@ -4,16 +4,16 @@ use super::outage::names;
 use engine::base::{Dur, tr};
 use engine::check::ledger::longest_gaps;
 use engine::redis::tools::clients::{LibraryRules, history::Setback};
-use engine::service::{Account, StuckClient};
+use engine::service::{Availability, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
 
 /// Says how long writes were down. `None` if they never were.
-pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
-    let longest = account.longest_outage()?.span.length().readable();
-    let count = account.outages.len();
-    let total = account.downtime().readable();
-    Some(match (count, account.open_outage()) {
+pub(crate) fn outages_sentence(availability: &Availability) -> Option<String> {
+    let longest = availability.longest_outage()?.span.length().readable();
+    let count = availability.outages.len();
+    let total = availability.downtime().readable();
+    Some(match (count, availability.open_outage()) {
         (1, None) => tr!("Outage: {longest}.", "不可用时间 {longest}。"),
         (1, Some(_)) => {
             tr!("Outage: {longest}, and not over.", "不可用时间已有 {longest}，仍未结束。")
@@ -30,8 +30,8 @@ pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
 }
 
 /// Explains why the longest outage exceeds a client's longest gap, which is that of one shard.
-pub(crate) fn shifting_sentence(w: &World, account: &Account) -> Option<String> {
-    let outage = account.longest_outage()?;
+pub(crate) fn shifting_sentence(w: &World, availability: &Availability) -> Option<String> {
+    let outage = availability.longest_outage()?;
     let has_shifted = outage.time_by_slots.keys().any(|&slots| slots < outage.slots.len());
     let mut gaps = longest_gaps(w).filter(|(client, _)| outage.clients.contains_key(client));
     let is_shorter = |gap: Dur| gap * 20 < outage.span.length() * 19;
@@ -41,9 +41,9 @@ pub(crate) fn shifting_sentence(w: &World, account: &Account) -> Option<String> 
 }
 
 /// Says for how long forks held writes up. `None` if they never did.
-pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
-    let longest = account.stalls.iter().map(|stall| stall.span.length()).max()?.readable();
-    Some(match account.stalls.len() {
+pub(crate) fn stalls_sentence(availability: &Availability) -> Option<String> {
+    let longest = availability.stalls.iter().map(|stall| stall.span.length()).max()?.readable();
+    Some(match availability.stalls.len() {
         1 => tr!("A fork stalled writes for {longest}.", "一次 fork 让写入停顿了 {longest}。"),
         count => tr!(
             "Forks stalled writes {count} times, for up to {longest}.",
@@ -54,8 +54,8 @@ pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
 
 /// Says for how long clients could have written to two masters, for runs whose writes are not
 /// counted. `None` if they never could.
-pub(crate) fn split_sentence(account: &Account) -> Option<String> {
-    let total = Dur(account.splits().map(|time| time.in_reach.0).sum());
+pub(crate) fn split_sentence(availability: &Availability) -> Option<String> {
+    let total = Dur(availability.splits().map(|time| time.in_reach.0).sum());
     (total > Dur::ZERO).then(|| {
         let total = total.readable();
         tr!(

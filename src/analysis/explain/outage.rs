@@ -174,7 +174,7 @@ fn describe_refusal(refusal: Refusal, masters: &str, was: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use engine::{service::Account, trace::Level};
+    use engine::{service::Availability, trace::Level};
 
     #[test]
     fn two_short_pauses_of_a_master_outweigh_a_longer_one() {
@@ -186,7 +186,7 @@ mod tests {
         let scenario = crate::scenario::parse("t", &text, "".as_ref()).unwrap();
         let w = scenario.run(1, Level::Headline).world;
         assert_eq!(
-            super::story(&w, &Account::of(&w).outages[0]),
+            super::story(&w, &Availability::of(&w).outages[0]),
             "n3 was frozen; n4 was frozen; n1 was frozen; and 1 other cause"
         );
     }

@@ -4,7 +4,7 @@ use super::lost_masters;
 use engine::base::Bilingual;
 use engine::rerun::drills::KILL;
 use engine::rerun::readiness::{Drill, Readiness, ways_to_break_ties, without_failover_by};
-use engine::service::{Cause, RunningAccount, Service};
+use engine::service::{Cause, RunningAvailability, Service};
 use engine::trace::HostId;
 use engine::world::World;
 
@@ -27,7 +27,7 @@ pub(crate) struct Prospect {
 #[derive(Clone, Debug)]
 pub(crate) struct ProspectSearch {
     world: World,
-    account: RunningAccount,
+    availability: RunningAvailability,
     /// The drills that have not begun, the next one last: a master, and the replicas to pass over.
     waiting: Vec<(HostId, Vec<HostId>)>,
     current: Option<MasterDrill>,
@@ -44,19 +44,23 @@ struct MasterDrill {
 }
 
 impl ProspectSearch {
-    /// `account` saves time if it has followed the world's run.
-    pub fn new(world: World, masters: &[HostId], account: RunningAccount) -> ProspectSearch {
+    /// `availability` saves time if it has followed the world's run.
+    pub fn new(
+        world: World,
+        masters: &[HostId],
+        availability: RunningAvailability,
+    ) -> ProspectSearch {
         let mut waiting = Vec::new();
         for &master in masters.iter().rev() {
             waiting
                 .extend(ways_to_break_ties(&world, &[master]).into_iter().map(|it| (master, it)));
         }
-        ProspectSearch { world, account, waiting, current: None, prospects: Vec::new() }
+        ProspectSearch { world, availability, waiting, current: None, prospects: Vec::new() }
     }
 
     /// Finds the prospect of n1 at once.
     pub fn of_first_master(world: World) -> Option<Prospect> {
-        let mut search = ProspectSearch::new(world, &[HostId(0)], RunningAccount::default());
+        let mut search = ProspectSearch::new(world, &[HostId(0)], RunningAvailability::default());
         while !search.is_done() {
             search.advance(u64::MAX);
         }
@@ -80,7 +84,7 @@ impl ProspectSearch {
     fn begin_next(&mut self) -> Option<MasterDrill> {
         let (master, passed_over) = self.waiting.pop()?;
         let before = without_failover_by(&self.world, &passed_over);
-        let drill = Drill::strike(&before, &[master], &KILL, self.account.clone());
+        let drill = Drill::strike(&before, &[master], &KILL, self.availability.clone());
         Some(MasterDrill { master, before, drill, obstacle: None })
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::ExplainedPhase;
 use crate::support::report::counted;
 use engine::base::{Dur, SimTime, tr};
-use engine::service::{Account, MIN_OUTAGE, Reason, Refusal, Span};
+use engine::service::{Availability, MIN_OUTAGE, Reason, Refusal, Span};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::world::World;
 
@@ -65,14 +65,14 @@ pub struct KeyMoment {
 impl Recap {
     /// Finds the outage that a failover of this world explains. Without a client's write, the new
     /// master counts as ready when that outage ends.
-    pub fn link_to(&mut self, w: &World, account: &Account) {
+    pub fn link_to(&mut self, w: &World, availability: &Availability) {
         let times = &mut self.milestones;
         let (Some(master), Some(began), Some(promoted)) =
             (w.host(&self.master), times.outage_start(), times.promoted)
         else {
             return;
         };
-        let outage = account.outage_of(master, began, promoted);
+        let outage = availability.outage_of(master, began, promoted);
         self.is_cluster_down &= outage.is_some();
         let Some(outage) = outage else { return };
         self.outage = Some(outage.span);

@@ -27,7 +27,7 @@ use crate::support::report::{Report, abbreviated_names, counted};
 use engine::base::{SimTime, tr};
 use engine::check::Book;
 use engine::check::ledger::{LossGroup, LostData};
-use engine::service::{Account, Reason, Refusal, Service, Span, StuckClient};
+use engine::service::{Availability, Reason, Refusal, Service, Span, StuckClient};
 use engine::trace::HostId;
 use engine::world::World;
 
@@ -38,7 +38,7 @@ const MAX_CONDITIONS: usize = 3;
 pub(crate) struct Summary {
     /// What the deployment is waiting for, if it did not form.
     pub unformed: Option<Vec<String>>,
-    pub account: Account,
+    pub availability: Availability,
     /// The worst comes first.
     pub stuck: Vec<StuckClient>,
     /// The largest comes first. `None` if no writes were counted.
@@ -81,18 +81,18 @@ impl Summary {
     pub fn of(w: &World) -> Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
         let MasterFates { mut failovers, attempts, mut restarts, remarks } = MasterFates::of(w);
-        let account = Account::of(w);
+        let availability = Availability::of(w);
         failovers.sort_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
-            recap.link_to(w, &account);
+            recap.link_to(w, &availability);
         }
         let service = Service::of(w);
         let lost = if unformed.is_none() { Lost::all(w, &service) } else { Vec::new() };
         restarts.retain(|restart| !lost.iter().any(|lost| lost.masters.contains(&restart.master)));
         Summary {
             unformed,
-            stuck: account.stuck_clients(w),
-            account,
+            stuck: availability.stuck_clients(w),
+            availability,
             losses: None,
             lost_data: Vec::new(),
             failovers,
@@ -126,7 +126,7 @@ impl Summary {
     /// Returns the failover that is the whole story: the only one, and from the beginning to the
     /// end of the only outage.
     pub fn clean_failover(&self) -> Option<&Recap> {
-        let ([recap], [outage]) = (&self.failovers[..], &self.account.outages[..]) else {
+        let ([recap], [outage]) = (&self.failovers[..], &self.availability.outages[..]) else {
             return None;
         };
         let is_whole = outage.span.is_over
@@ -159,18 +159,18 @@ impl Summary {
             sentences.insert(0, overload);
         }
         // The worst harm comes first.
-        let mut outages = Vec::from_iter(outages_sentence(&self.account));
-        outages.extend(shifting_sentence(w, &self.account));
-        if self.account.open_outage().is_some() {
+        let mut outages = Vec::from_iter(outages_sentence(&self.availability));
+        outages.extend(shifting_sentence(w, &self.availability));
+        if self.availability.open_outage().is_some() {
             sentences.append(&mut outages);
         }
         sentences.extend(lost_data_sentence(w, &self.lost_data));
         sentences.extend(lost_sentence(self.lost_writes()));
         if self.losses.is_none() {
-            sentences.extend(split_sentence(&self.account));
+            sentences.extend(split_sentence(&self.availability));
         }
         sentences.extend(outages);
-        if self.account.outages.is_empty() && !self.failovers.is_empty() {
+        if self.availability.outages.is_empty() && !self.failovers.is_empty() {
             sentences.push(tr!("There was no outage.", "服务没有中断。"));
         }
         sentences.extend(self.stuck.first().and_then(|stuck| stuck_sentence(w, stuck)));
@@ -187,7 +187,7 @@ impl Summary {
             return None;
         }
         let experience = Experience::of(w);
-        let is_main = self.account.longest_outage().is_none_or(|outage| {
+        let is_main = self.availability.longest_outage().is_none_or(|outage| {
             experience.syncs.full() > 0
                 && experience.syncs.longest_gap() > outage.span.length() * SYNC_DOMINANCE
         });

@@ -12,7 +12,7 @@ use engine::check::{Outcome, Script};
 use engine::redis::server::command::{self, CommandFlags};
 use engine::rerun::gain::is_reduced;
 use engine::rerun::{Budget, Repeat};
-use engine::service::Account;
+use engine::service::Availability;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 
@@ -77,7 +77,7 @@ struct Suspects<'a> {
 
 impl<'a> Suspects<'a> {
     fn of(w: &'a World) -> Suspects<'a> {
-        let outages = Account::of(w).outages;
+        let outages = Availability::of(w).outages;
         Suspects {
             w,
             faults: w.journal.entries.iter().filter(|fault| !is_query(fault)).collect(),

@@ -47,7 +47,7 @@ pub(super) fn add(
     report.caveat(unsimulated::caveat([&*w.plan]));
     notes::add_misses(report, w);
     report.blank();
-    let shows_splits = report.is_verbose() && summary.account.splits().count() > 0;
+    let shows_splits = report.is_verbose() && summary.availability.splits().count() > 0;
     if (needs_table_of_outages(summary) && size != StorySize::Minimal) || shows_splits {
         outages::add_table(report, w, summary);
     }
@@ -113,7 +113,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: Sto
 
 /// Returns whether the headline and the story leave open when and why writes were down.
 fn needs_table_of_outages(summary: &Summary) -> bool {
-    let outages = &summary.account.outages;
+    let outages = &summary.availability.outages;
     let [outage] = &outages[..] else { return !outages.is_empty() };
     match &summary.failovers[..] {
         [] => {

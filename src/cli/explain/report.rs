@@ -68,7 +68,7 @@ pub(super) fn with_findings(
             reruns.add_readiness(&mut report, run.world);
             report.blank();
             let most = if plan == PlanSize::Steps { 2 } else { 1 };
-            reruns.add_causes(&mut report, run.world, &summary.account, most);
+            reruns.add_causes(&mut report, run.world, &summary.availability, most);
             if let Some(hindsight) = hindsight {
                 helps::add(&mut report, hindsight, max_rows);
             }

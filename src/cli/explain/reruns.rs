@@ -12,7 +12,7 @@ use crate::support::report::{Column, Report, Table, abbreviated_names, counted};
 use engine::base::{Dur, listed, tr};
 use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, HarmKind};
-use engine::service::Account;
+use engine::service::Availability;
 use engine::world::World;
 
 pub(super) struct Reruns {
@@ -43,18 +43,24 @@ impl Reruns {
     }
 
     /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
-    pub fn add_causes(&self, report: &mut Report, w: &World, account: &Account, most: usize) {
+    pub fn add_causes(
+        &self,
+        report: &mut Report,
+        w: &World,
+        availability: &Availability,
+        most: usize,
+    ) {
         let (Some(causes), false) = (&self.causes, has_one_fault(w)) else { return };
         let mut groups: Vec<((String, bool), Vec<String>)> = Vec::new();
         for (&kind, culprits) in causes {
             let is_lasting =
-                account.open_outage().is_some() && causes.contains_key(&HarmKind::NoRecovery);
+                availability.open_outage().is_some() && causes.contains_key(&HarmKind::NoRecovery);
             if kind == HarmKind::Downtime && is_lasting {
                 continue;
             }
             let cause =
                 (describe_faults(w, &Vec::from_iter(&culprits.faults)), culprits.has_rivals);
-            let harm = harm_noun(kind, account);
+            let harm = harm_noun(kind, availability);
             match groups.iter_mut().find(|(known, _)| *known == cause) {
                 Some((_, harms)) => harms.push(harm),
                 None => groups.push((cause, vec![harm])),
@@ -151,9 +157,9 @@ impl Reruns {
     }
 }
 
-fn harm_noun(kind: HarmKind, account: &Account) -> String {
+fn harm_noun(kind: HarmKind, availability: &Availability) -> String {
     match kind {
-        HarmKind::NoRecovery if account.open_outage().is_none() => {
+        HarmKind::NoRecovery if availability.open_outage().is_none() => {
             tr!("the failing WAIT", "WAIT 一直失败")
         }
         HarmKind::NoRecovery => tr!("the lasting outage", "无法恢复"),
@@ -161,7 +167,7 @@ fn harm_noun(kind: HarmKind, account: &Account) -> String {
         HarmKind::LostWrites => tr!("the lost writes", "写入丢失"),
         HarmKind::StuckClient => tr!("the stuck client", "客户端卡住"),
         HarmKind::OutOfSync => tr!("the time out of sync", "同步中断"),
-        _ if account.outages.len() > 1 => tr!("the total downtime", "累计不可用时间"),
+        _ if availability.outages.len() > 1 => tr!("the total downtime", "累计不可用时间"),
         _ => tr!("the outage", "不可用"),
     }
 }

@@ -148,9 +148,9 @@ impl RunReport<'_> {
 
     /// The story describes a single outage, unless it would seem to come from a failover.
     fn needs_table_of_outages(&self) -> bool {
-        let Summary { account, failovers, .. } = &self.summary;
+        let Summary { availability, failovers, .. } = &self.summary;
         let is_unrelated = !failovers.is_empty() && failovers.iter().all(|it| it.outage.is_none());
-        account.outages.len() > 1 || (account.outages.len() == 1 && is_unrelated)
+        availability.outages.len() > 1 || (availability.outages.len() == 1 && is_unrelated)
     }
 
     fn full_report(&self) -> Report {
@@ -277,12 +277,13 @@ impl RunReport<'_> {
     }
 
     fn is_calm(&self) -> bool {
-        let Summary { unformed, failovers, attempts, lost, remarks, account, .. } = &self.summary;
+        let Summary { unformed, failovers, attempts, lost, remarks, availability, .. } =
+            &self.summary;
         unformed.is_none()
             && failovers.is_empty()
             && attempts.is_empty()
             && lost.is_empty()
-            && account.outages.is_empty()
+            && availability.outages.is_empty()
             && remarks.is_empty()
     }
 

@@ -120,7 +120,7 @@ impl Writes {
             }
         }
         let has_lost_commands = !outcome.book.lost_commands(w).is_empty();
-        let has_trouble = !summary.account.outages.is_empty()
+        let has_trouble = !summary.availability.outages.is_empty()
             || !summary.stuck.is_empty()
             || all.ledger.refused + all.ledger.unknown + all.dropped > 0;
         Writes { all, clients, has_lost_commands, has_trouble }

@@ -7,7 +7,7 @@ use crate::analysis::story::operations;
 use crate::cli::output;
 use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, SimTime, tr};
-use engine::service::{Account, Watch};
+use engine::service::{Availability, Watch};
 use engine::trace::{Event, Fact, sentinel::Kind};
 use engine::world::World;
 
@@ -91,7 +91,7 @@ impl RecoveryFeed {
         let summary = explain::summary::Summary::of(w);
         // Failovers come first, because the line of one also covers its outage.
         let mut moments = self.new_failovers(w, &summary.failovers);
-        moments.extend(self.new_outages(w, &summary.account));
+        moments.extend(self.new_outages(w, &summary.availability));
         moments
     }
 
@@ -114,9 +114,9 @@ impl RecoveryFeed {
     }
 
     /// Returns the ends of the outages that were not printed with a failover.
-    fn new_outages(&mut self, w: &World, account: &Account) -> Vec<KeyMoment> {
+    fn new_outages(&mut self, w: &World, availability: &Availability) -> Vec<KeyMoment> {
         let mut moments = Vec::new();
-        for outage in &account.outages {
+        for outage in &availability.outages {
             if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
                 let length = outage.span.length().readable();
                 let story = explain::outage::story(w, outage);

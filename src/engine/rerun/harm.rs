@@ -5,7 +5,7 @@ use crate::base::{Dur, Histogram};
 use crate::check::recovery::{RunLength, are_writes_unconfirmed};
 use crate::check::{Book, ledger};
 use crate::service::syncs::Syncs;
-use crate::service::{Account, Service};
+use crate::service::{Availability, Service};
 use crate::world::World;
 
 /// A shorter downtime is not worth a change.
@@ -83,12 +83,13 @@ pub struct Harm {
 impl Harm {
     /// Returns the harm of a run that has ended. Its trace must be at `Level::Notice` or above.
     pub fn of(w: &World, book: &Book, length: RunLength) -> Harm {
-        let account = Account::of(w);
+        let availability = Availability::of(w);
         let service = Service::of(w);
-        let is_down = account.open_outage().is_some();
-        let downtime = account.downtime();
+        let is_down = availability.open_outage().is_some();
+        let downtime = availability.downtime();
         let is_long = downtime >= NOTABLE_DOWNTIME;
-        let slots = if is_down { service.unserved.len().into() } else { mean_slots_down(&account) };
+        let slots =
+            if is_down { service.unserved.len().into() } else { mean_slots_down(&availability) };
         let is_endless = is_down || are_writes_unconfirmed(w);
         let lost_keys = book.lost_data(w).iter().map(|lost| lost.keys).sum();
         let writes = ledger(w, book, None);
@@ -101,7 +102,7 @@ impl Harm {
             HarmKind::Downtime => {
                 Amount { value: downtime.0, is_open: is_down, is_notable: is_long }
             }
-            HarmKind::StuckClient => stuck_time(w, &account),
+            HarmKind::StuckClient => stuck_time(w, &availability),
             HarmKind::OutOfSync => time_out_of_sync(w),
             HarmKind::Slots => Amount { is_notable: is_long, ..Amount::plain(slots) },
             HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
@@ -139,8 +140,8 @@ fn lost_writes(lost: u64, service: &Service, length: RunLength) -> Amount {
     Amount { value: lost, is_open, is_notable: lost > 0 }
 }
 
-fn stuck_time(w: &World, account: &Account) -> Amount {
-    let Some(&worst) = account.stuck_clients(w).first() else { return Amount::default() };
+fn stuck_time(w: &World, availability: &Availability) -> Amount {
+    let Some(&worst) = availability.stuck_clients(w).first() else { return Amount::default() };
     Amount { value: worst.span.length().0, is_open: !worst.span.is_over, is_notable: true }
 }
 
@@ -150,10 +151,10 @@ fn time_out_of_sync(w: &World) -> Amount {
     Amount { value: syncs.longest_gap().0, is_open, is_notable: syncs.is_notable() }
 }
 
-fn mean_slots_down(account: &Account) -> u64 {
-    let times = account.outages.iter().flat_map(|outage| &outage.time_by_slots);
+fn mean_slots_down(availability: &Availability) -> u64 {
+    let times = availability.outages.iter().flat_map(|outage| &outage.time_by_slots);
     let slot_time: u64 = times.map(|(&slots, time)| u64::from(slots) * time.0).sum();
-    slot_time / account.downtime().0.max(1)
+    slot_time / availability.downtime().0.max(1)
 }
 
 fn median_latency(w: &World) -> Dur {

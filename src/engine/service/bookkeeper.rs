@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::account::{Account, Outage, Span, TwoMasters};
+use super::availability::{Availability, Outage, Span, TwoMasters};
 use super::{Cause, MIN_OUTAGE, Reason, Service};
 use crate::base::{Dur, SimTime};
 use crate::slot::SlotSet;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bookkeeper {
-    account: Account,
+    availability: Availability,
     outage: Option<OpenOutage>,
     two_masters: Option<TwoMasters>,
     /// Zero if nothing would replace a silent master.
@@ -72,10 +72,10 @@ impl Bookkeeper {
         }
         let may_fail_over =
             self.detection_time > Dur::ZERO && outage.span.length() >= self.detection_time;
-        match self.account.outages.last_mut() {
-            _ if is_stall && !may_fail_over => self.account.stalls.push(outage),
+        match self.availability.outages.last_mut() {
+            _ if is_stall && !may_fail_over => self.availability.stalls.push(outage),
             Some(last) if last.goes_on_in(&outage) => last.append(outage),
-            _ => self.account.outages.push(outage),
+            _ => self.availability.outages.push(outage),
         }
     }
 
@@ -83,15 +83,15 @@ impl Bookkeeper {
         let Some(mut time) = self.two_masters.take() else { return };
         time.span.close(ending);
         if !time.span.is_latency() {
-            self.account.two_masters.push(time);
+            self.availability.two_masters.push(time);
         }
     }
 
-    pub fn finish(mut self, now: SimTime) -> Account {
+    pub fn finish(mut self, now: SimTime) -> Availability {
         self.count_time_until(now);
         self.close_outage(Ending::NotBy(now));
         self.close_two_masters(Ending::NotBy(now));
-        self.account
+        self.availability
     }
 }
 

@@ -1,6 +1,6 @@
-//! The account of the service. When could nobody write, and why?
+//! The availability of the service. When could nobody write, and why?
 //!
-//! [`Service`] is the state at one moment, and [`Account`] the history of a run. All commands and
+//! [`Service`] is the state at one moment, and [`Availability`] the history of a run. All commands and
 //! screens take their outages from here. This module has facts only; `explain` has the words.
 //!
 //! - A slot is **served** at a place while a master that can be reached from there would accept a
@@ -20,7 +20,7 @@
 //! what is served. `stuck` compares the clients' gaps with the outages, and `syncs` has the times
 //! in which replicas were out of sync.
 
-mod account;
+mod availability;
 mod bookkeeper;
 mod cluster;
 mod places;
@@ -33,7 +33,7 @@ use std::collections::BTreeSet;
 
 pub use crate::redis::server::refusal::Refusal;
 pub use crate::world::probe::stances::MIN_OUTAGE;
-pub use account::{Account, Outage, RunningAccount, Span};
+pub use availability::{Availability, Outage, RunningAvailability, Span};
 pub use stuck::StuckClient;
 
 use crate::base::SimTime;

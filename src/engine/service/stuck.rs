@@ -1,6 +1,6 @@
 //! Clients that went without writes for much longer than the servers were down.
 
-use super::{Account, Span};
+use super::{Availability, Span};
 use crate::base::{Dur, NodeTime, SimTime};
 use crate::redis::tools::clients::history::{Setback, Struggle};
 use crate::trace::HostId;
@@ -21,7 +21,7 @@ pub struct StuckClient {
     pub setback: Setback,
 }
 
-impl Account {
+impl Availability {
     /// Returns the clients that were stuck, the worst first. Clients that are tied to one node by
     /// the scenario are left out.
     pub fn stuck_clients(&self, w: &World) -> Vec<StuckClient> {

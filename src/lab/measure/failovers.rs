@@ -8,7 +8,7 @@ use crate::analysis::explain::{self, ExplainedPhase, Failover};
 use crate::lab::metric::Metric;
 use engine::base::SimTime;
 use engine::check::recovery::Recovery;
-use engine::service::{Account, Reason, Span};
+use engine::service::{Availability, Reason, Span};
 use engine::trace::phase::{self, Milestones};
 use engine::trace::{Fact, sentinel};
 use engine::world::World;
@@ -24,13 +24,13 @@ pub(super) fn add_cluster_failovers(
     metrics: &mut Metrics,
     w: &World,
     state: Recovery,
-    account: &Account,
+    availability: &Availability,
 ) -> FailoverCounts {
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
     let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
     for (index, failover) in failovers.iter().enumerate() {
-        let refusal = refusal_of_winner(failover, account);
+        let refusal = refusal_of_winner(failover, availability);
         // What follows the next fault is not part of this failover.
         let is_over = state == Recovery::Complete
             || failover.milestones.promoted.is_some_and(|won| last_trouble > Some(won));
@@ -142,9 +142,9 @@ impl ClusterFailover<'_> {
 }
 
 /// Returns the time in which a failover's winner refused writes, although it had taken over.
-fn refusal_of_winner(failover: &Failover, account: &Account) -> Option<Span> {
+fn refusal_of_winner(failover: &Failover, availability: &Availability) -> Option<Span> {
     let ready = failover.milestones.writable?;
-    for (cause, span) in account.outages.iter().flat_map(|outage| &outage.causes) {
+    for (cause, span) in availability.outages.iter().flat_map(|outage| &outage.causes) {
         let is_refusing = matches!(cause.reason, Reason::Refuses(_));
         let is_current = span.from <= ready && (ready < span.to || !span.is_over);
         if Some(cause.master) == failover.winner && is_refusing && is_current {

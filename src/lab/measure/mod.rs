@@ -13,7 +13,7 @@ use engine::base::Dur;
 use engine::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
 use engine::check::{self, ledger};
 use engine::service::syncs::SyncCause;
-use engine::service::{Account, Service};
+use engine::service::{Availability, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::Plan;
@@ -27,17 +27,17 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let state = recovery(w);
     let mut metrics = Metrics::new();
     metrics.insert(Metric::Recovered.name(), Some(f64::from(state == Recovery::Complete)));
-    let (failovers, account) = if w.plan.has_sentinels() {
-        (add_sentinel_failovers(&mut metrics, w, state), Account::of(w))
+    let (failovers, availability) = if w.plan.has_sentinels() {
+        (add_sentinel_failovers(&mut metrics, w, state), Availability::of(w))
     } else if w.is_cluster() {
-        let account = Account::of(w);
-        (add_cluster_failovers(&mut metrics, w, state, &account), account)
+        let availability = Availability::of(w);
+        (add_cluster_failovers(&mut metrics, w, state, &availability), availability)
     } else {
         // Only commands promote a replica here.
         let summary = Summary::of(w);
-        (FailoverCounts { won: summary.failovers.len(), failed: 0 }, summary.account)
+        (FailoverCounts { won: summary.failovers.len(), failed: 0 }, summary.availability)
     };
-    add_service_metrics(&mut metrics, w, state, &account);
+    add_service_metrics(&mut metrics, w, state, &availability);
     add_count(&mut metrics, Metric::Failovers, failovers.won as u64);
     add_count(&mut metrics, Metric::FailedFailovers, failovers.failed as u64);
     add_write_metrics(&mut metrics, outcome);
@@ -108,7 +108,12 @@ fn add_check_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
 }
 
 /// Adds the metrics that come from the account of the service.
-fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, account: &Account) {
+fn add_service_metrics(
+    metrics: &mut Metrics,
+    w: &World,
+    state: Recovery,
+    availability: &Availability,
+) {
     if w.formed_at.is_none() {
         metrics.extend(
             [Metric::Outage, Metric::Downtime, Metric::Outages, Metric::TwoMasters]
@@ -116,13 +121,13 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
         );
         return;
     }
-    let is_served = account.open_outage().is_none();
-    let longest = account.longest_outage().map_or(Dur::ZERO, |outage| outage.span.length());
+    let is_served = availability.open_outage().is_none();
+    let longest = availability.longest_outage().map_or(Dur::ZERO, |outage| outage.span.length());
     add_time(metrics, Metric::Outage, longest, is_served);
-    add_time(metrics, Metric::Downtime, account.downtime(), is_served);
-    metrics.insert(Metric::Outages.name(), Some(account.outages.len() as f64));
-    let has_one_master = account.two_masters.last().is_none_or(|time| time.span.is_over);
-    add_time(metrics, Metric::TwoMasters, account.time_with_two_masters(), has_one_master);
+    add_time(metrics, Metric::Downtime, availability.downtime(), is_served);
+    metrics.insert(Metric::Outages.name(), Some(availability.outages.len() as f64));
+    let has_one_master = availability.two_masters.last().is_none_or(|time| time.span.is_over);
+    add_time(metrics, Metric::TwoMasters, availability.time_with_two_masters(), has_one_master);
     if is_served && let Some(unsettled) = Unsettled::of(state) {
         metrics.insert(Metric::from(unsettled).name(), Some(1.0));
     }
@@ -132,7 +137,7 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
     if is_served && w.plan.has_sentinels() && Service::of(w).is_unannounced {
         add_count(metrics, Metric::NoNewClients, 1);
     }
-    let stuck = account.stuck_clients(w);
+    let stuck = availability.stuck_clients(w);
     if stuck.is_empty() {
         return;
     }

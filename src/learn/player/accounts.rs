@@ -8,7 +8,7 @@ use super::service_cache::ServiceCache;
 use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
 use crate::analysis::explain::obstacle::LostMaster;
-use engine::service::{Account, RunningAccount, Service};
+use engine::service::{Availability, RunningAvailability, Service};
 use engine::world::time_travel::Timeline;
 
 /// Belongs to one run. It must be replaced when an action changes that run.
@@ -36,13 +36,13 @@ impl Accounts {
     }
 
     /// Returns the state and the history of the service at the current time of the timeline.
-    pub(crate) fn service(&self, timeline: &Timeline) -> (Service, Account) {
+    pub(crate) fn service(&self, timeline: &Timeline) -> (Service, Availability) {
         self.service.read(timeline.world())
     }
 
     /// Returns the account that has followed the run on the screen.
-    pub(super) fn running_account(&self) -> RunningAccount {
-        self.service.running_account()
+    pub(super) fn running_availability(&self) -> RunningAvailability {
+        self.service.running_availability()
     }
 
     /// Returns whether the caption would have to replay the run up to the latest action.

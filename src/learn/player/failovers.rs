@@ -2,11 +2,11 @@
 //!
 //! The lanes follow a failover while it is under way. Once a replica has been promoted, its
 //! milestones come from `explain`, so that every screen and report has the same numbers. The
-//! outage that it explains comes from the [`Account`].
+//! outage that it explains comes from the [`Availability`].
 
 use crate::analysis::explain::RunningPromotions;
 use engine::base::{Localized, SimTime, localized};
-use engine::service::{Account, Outage};
+use engine::service::{Availability, Outage};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::probe::lanes::{LaneFailover, Lanes};
@@ -62,12 +62,12 @@ fn ends_a_phase(lanes: &Lanes, event: &Event) -> bool {
 
 /// Returns the outage that the replacement of `victim` explains. `None` before the promotion.
 pub(crate) fn outage_of<'a>(
-    account: &'a Account,
+    availability: &'a Availability,
     victim: HostId,
     milestones: &Milestones,
 ) -> Option<&'a Outage> {
     let promoted = milestones.promoted?;
-    account.outage_of(victim, milestones.outage_start().unwrap_or(promoted), promoted)
+    availability.outage_of(victim, milestones.outage_start().unwrap_or(promoted), promoted)
 }
 
 /// Returns when a master that is absent at `at` became so. It may have hung before it was killed.

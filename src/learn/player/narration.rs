@@ -5,7 +5,7 @@ use super::stage::{Guide, RunMoment, Scene, Span};
 use super::{ink::Ink, outline::Outline};
 use crate::scenario::lesson::text::reading_time;
 use engine::base::{Dur, SimTime, tr};
-use engine::service::Account;
+use engine::service::Availability;
 use engine::trace::{Fact, sentinel::Kind};
 use engine::world::plan::Action;
 
@@ -34,8 +34,8 @@ impl<'a> RunMoment<'a> {
     fn has_changed_since(self, time: SimTime) -> bool {
         let events = self.timeline.world().trace.events.iter().rev();
         let mut later = events.take_while(|event| event.at > time);
-        let (_, account) = self.accounts.service(self.timeline);
-        later.any(|event| is_change(&event.fact)) || last_change(&account) > Some(time)
+        let (_, availability) = self.accounts.service(self.timeline);
+        later.any(|event| is_change(&event.fact)) || last_change(&availability) > Some(time)
     }
 
     /// Returns the question that the run has paused at, with its choices or with its answer.
@@ -76,9 +76,9 @@ fn is_change(fact: &Fact) -> bool {
 }
 
 /// Returns when an outage or a time with two masters last began or ended.
-fn last_change(account: &Account) -> Option<SimTime> {
-    let outage = account.outages.last().map(|outage| outage.span);
-    let two_masters = account.two_masters.last().map(|time| time.span);
+fn last_change(availability: &Availability) -> Option<SimTime> {
+    let outage = availability.outages.last().map(|outage| outage.span);
+    let two_masters = availability.two_masters.last().map(|time| time.span);
     let spans = outage.into_iter().chain(two_masters);
     spans.map(|span| if span.is_over { span.to } else { span.from }).max()
 }

@@ -54,7 +54,7 @@ impl Accounts {
     /// Dispatches at most this many events in the copies.
     pub(crate) fn judge_protection(&mut self, timeline: &Timeline, events: u64) {
         let Some(moment) = self.moment_to_judge(timeline) else { return };
-        let mut account = self.running_account();
+        let mut availability = self.running_availability();
         let protection = &mut self.protection;
         // Work on a recent moment goes on, or a busy run would never get an answer.
         protection.work.take_if(|(at, _)| *at > moment || moment.since(*at) > PERIOD);
@@ -65,8 +65,12 @@ impl Accounts {
             Work::Approach(mut replay) => {
                 let next = if replay.approach(events) {
                     let world = replay.into_world();
-                    let (service, _) = account.read(&world);
-                    Work::Drills(Box::new(ProspectSearch::new(world, &masters(&service), account)))
+                    let (service, _) = availability.read(&world);
+                    Work::Drills(Box::new(ProspectSearch::new(
+                        world,
+                        &masters(&service),
+                        availability,
+                    )))
                 } else {
                     Work::Approach(replay)
                 };

@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::analysis::explain::{lost_masters, obstacle::LostMaster};
 use engine::base::{Dur, SimTime};
-use engine::service::{Account, RunningAccount, Service};
+use engine::service::{Availability, RunningAvailability, Service};
 use engine::world::World;
 
 /// Obstacles to a failover can arise from time alone, so they are looked for this often.
@@ -16,13 +16,13 @@ pub(super) struct ServiceCache(Mutex<CacheEntry>);
 
 #[derive(Clone, Debug, Default)]
 struct CacheEntry {
-    running: RunningAccount,
+    running: RunningAvailability,
     /// The time of the world that was read last, and the revision of its record of stances.
     read_at: Option<(SimTime, u64)>,
     /// The length of that record.
     changes: usize,
     service: Service,
-    account: Account,
+    availability: Availability,
     lost: Option<LostMasters>,
 }
 
@@ -40,13 +40,13 @@ impl Clone for ServiceCache {
 }
 
 impl ServiceCache {
-    /// Returns the same as [`Service::of`] and [`Account::of`].
-    pub fn read(&self, w: &World) -> (Service, Account) {
+    /// Returns the same as [`Service::of`] and [`Availability::of`].
+    pub fn read(&self, w: &World) -> (Service, Availability) {
         let entry = self.current_entry(w);
-        (entry.service.clone(), entry.account.clone())
+        (entry.service.clone(), entry.availability.clone())
     }
 
-    pub fn running_account(&self) -> RunningAccount {
+    pub fn running_availability(&self) -> RunningAvailability {
         self.lock().running.clone()
     }
 
@@ -80,7 +80,7 @@ impl ServiceCache {
 
 impl CacheEntry {
     fn update(&mut self, w: &World) {
-        let (service, account) = self.running.read(w);
+        let (service, availability) = self.running.read(w);
         let changes = w.stances.changes.len();
         // A pause ends without a change in the record.
         if self.changes != changes || self.service != service {
@@ -88,6 +88,6 @@ impl CacheEntry {
         }
         self.changes = changes;
         self.service = service;
-        self.account = account;
+        self.availability = availability;
     }
 }

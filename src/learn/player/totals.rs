@@ -7,7 +7,7 @@ use crate::analysis::explain::{RunningPromotions, promotions_by_command, recap::
 use engine::base::{Dur, SimTime};
 use engine::check::ledger::{Loss, LossCourse, RequestCounts, WriterLoss};
 use engine::check::{Book, Cause};
-use engine::service::{Account, Span};
+use engine::service::{Availability, Span};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::{World, time_travel::Timeline};
 
@@ -130,8 +130,8 @@ impl TotalsCache {
         if let Some(totals) = entry.find(world) {
             return totals;
         }
-        let (_, account) = service.read(world);
-        let totals = entry.count(timeline, world, timeline.book(), &account);
+        let (_, availability) = service.read(world);
+        let totals = entry.count(timeline, world, timeline.book(), &availability);
         entry.present = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
     }
@@ -145,8 +145,8 @@ impl TotalsCache {
             return Arc::clone(totals);
         }
         let totals = entry.find(world).unwrap_or_else(|| {
-            let (_, account) = entry.known_service.read(world);
-            entry.count(timeline, world, book, &account)
+            let (_, availability) = entry.known_service.read(world);
+            entry.count(timeline, world, book, &availability)
         });
         entry.known = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
@@ -165,7 +165,7 @@ impl CacheEntry {
         timeline: &Timeline,
         world: &World,
         book: &Book,
-        account: &Account,
+        availability: &Availability,
     ) -> Arc<Totals> {
         let mut requests = RequestCounts::default();
         for client in 0..world.plan.clients.len() {
@@ -179,8 +179,8 @@ impl CacheEntry {
             requests,
             acked_commands,
             losses: if has_acks { losses(world, book) } else { Vec::new() },
-            outages: account.outages.iter().map(|outage| outage.span).collect(),
-            takeovers: self.takeovers(timeline, world, account),
+            outages: availability.outages.iter().map(|outage| outage.span).collect(),
+            takeovers: self.takeovers(timeline, world, availability),
         })
     }
 
@@ -203,12 +203,12 @@ impl CacheEntry {
         &mut self,
         timeline: &Timeline,
         world: &World,
-        account: &Account,
+        availability: &Availability,
     ) -> Vec<Takeover> {
         self.find_failovers(timeline);
         let mut takeovers = Vec::new();
         for mut recap in self.failovers.iter().cloned() {
-            recap.link_to(world, account);
+            recap.link_to(world, availability);
             let outage = match recap.outage {
                 Some(span) => span.is_over.then_some(span.length()),
                 None => Some(Dur::ZERO),

@@ -18,7 +18,7 @@ use engine::params::Config;
 use engine::redis::rules::Rules;
 use engine::rerun::drills::{HOST, KILL, StandardFault};
 use engine::rerun::readiness::{Drill, quiet_copy};
-use engine::service::RunningAccount;
+use engine::service::RunningAvailability;
 use engine::trace::{HostId, Level};
 use engine::world::plan::{Formation, NodeLayout, NodeSpec, Plan, Start};
 use engine::world::{FORMATION_LIMIT, World, net::NetModel};
@@ -160,7 +160,7 @@ pub(super) fn downtime(
     fault: &StandardFault,
     wanted: &dyn Fn() -> bool,
 ) -> Option<Downtime> {
-    let mut drill = Drill::strike(w, nodes, fault, RunningAccount::default());
+    let mut drill = Drill::strike(w, nodes, fault, RunningAvailability::default());
     while wanted() {
         if let Some(readiness) = drill.advance(w, EVENTS_PER_CHECK.into(), |_| {}) {
             let ms = readiness.downtime().map(|time| time.0 as f64 / 1000.0);

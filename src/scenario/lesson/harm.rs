@@ -17,7 +17,7 @@ use engine::redis::repl::LinkState;
 use engine::redis::sentinel::state::InstanceFlags;
 use engine::rerun::readiness::{Readiness, Victim, readiness};
 use engine::rerun::{Budget, Harm, HarmKind, OneByOne};
-use engine::service::{Account, Reason, Refusal, Service};
+use engine::service::{Availability, Reason, Refusal, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
@@ -120,7 +120,8 @@ impl EndedRun {
     fn downtime(&self) -> BTreeMap<Reason, u64> {
         let mut downtime = BTreeMap::new();
         let mut counted_to: BTreeMap<Reason, SimTime> = BTreeMap::new();
-        for (cause, span) in Account::of(&self.world).outages.iter().flat_map(|it| &it.causes) {
+        for (cause, span) in Availability::of(&self.world).outages.iter().flat_map(|it| &it.causes)
+        {
             // An open slot also stops writes while its target happens to see the cluster as down.
             let reason = match cause.reason {
                 Reason::BrokenMigration => Reason::Refuses(Refusal::ClusterDown),

@@ -11,7 +11,7 @@ use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{Directives, Source};
 use engine::base::{Dur, Error, Lang, localized};
 use engine::check::Book;
-use engine::service::Account;
+use engine::service::Availability;
 use engine::world::World;
 use engine::world::plan::{Action, Plan, Step};
 
@@ -193,7 +193,7 @@ impl Reading {
     fn value(&self, world: &World, book: &Book) -> Option<u64> {
         match &self.quantity {
             Quantity::Number(measure) => measure.value(world, book),
-            Quantity::Outage => Some(Account::of(world).longest_outage()?.span.length().0),
+            Quantity::Outage => Some(Availability::of(world).longest_outage()?.span.length().0),
         }
     }
 

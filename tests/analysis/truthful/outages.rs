@@ -2,7 +2,7 @@
 //! that the logs show, or invent one.
 
 use engine::base::{Dur, Id as _, SimTime};
-use engine::service::{Account, Cause, Outage, Reason, Refusal, Span};
+use engine::service::{Availability, Cause, Outage, Reason, Refusal, Span};
 use engine::trace::{Fact, HostId, NodeId, read};
 use engine::world::journal::FaultKind;
 use engine::world::{World, plan::Formation};
@@ -36,7 +36,7 @@ struct Reported {
 
 pub struct OutageJudge<'a> {
     world: &'a World,
-    account: Account,
+    availability: Availability,
     reported: Vec<Reported>,
 }
 
@@ -64,7 +64,7 @@ impl<'a> OutageJudge<'a> {
                 });
             }
         }
-        Some(OutageJudge { world, account: Account::of(world), reported })
+        Some(OutageJudge { world, availability: Availability::of(world), reported })
     }
 
     /// Returns the outages whose start and end are in the logs, and that the report lacks.
@@ -86,7 +86,7 @@ impl<'a> OutageJudge<'a> {
     pub fn logged_outages(&self) -> Vec<Span> {
         let lines = log_lines(self.world);
         let mut spans = Vec::new();
-        for outage in &self.account.outages {
+        for outage in &self.availability.outages {
             if !outage.span.is_over || outage.span.length() < MIN_OUTAGE {
                 continue;
             }
@@ -132,7 +132,7 @@ impl<'a> OutageJudge<'a> {
     pub fn false_bounds(&self) -> Vec<String> {
         let mut mistakes = Vec::new();
         for &Reported { from, to, at_most, is_cut_off } in &self.reported {
-            let outages = self.account.outages.iter().chain(&self.account.stalls);
+            let outages = self.availability.outages.iter().chain(&self.availability.stalls);
             let mut spans = Vec::from_iter(outages.map(|it| (it.span.from, it.span.to)));
             // No log shows on which side of a broken link the clients are.
             let faults = self.world.journal.during(from, to);
@@ -143,8 +143,11 @@ impl<'a> OutageJudge<'a> {
             if invented > LATENCY && (!is_cut_off || cuts.is_empty()) {
                 mistakes.push(format!("writes worked for {invented} from {from:?} to {to:?}"));
             }
-            let real =
-                self.account.outages.iter().find(|it| it.span.from <= to && from <= it.span.to);
+            let real = self
+                .availability
+                .outages
+                .iter()
+                .find(|it| it.span.from <= to && from <= it.span.to);
             if let Some((most, real)) = at_most.zip(real.and_then(logged_length))
                 && most < real
                 && cuts.is_empty()

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use engine::base::Dur;
-use engine::service::Account;
+use engine::service::Availability;
 use engine::trace::Level;
 use slotscope::scenario;
 
 fn downtime(text: &str) -> Dur {
     let scenario = scenario::parse("story", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
-    Account::of(&scenario.run(1, Level::Headline).world).downtime()
+    Availability::of(&scenario.run(1, Level::Headline).world).downtime()
 }
 
 /// n1 dies. The sentinel names n2 for some milliseconds, and then n3, which dies at 3 s.

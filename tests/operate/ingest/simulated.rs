@@ -96,7 +96,7 @@ fn counts_each_outage_of_overlapping_faults_once() {
         let parsed = slotscope::scenario::parse("s", &scenario, Path::new("")).expect("a scenario");
         let run = parsed.run(seed, engine::trace::Level::Notice);
         super::broken::write_logs(&run.world, folder, true);
-        let real = engine::service::Account::of(&run.world).outages.len();
+        let real = engine::service::Availability::of(&run.world).outages.len();
 
         let args = ["ingest", ".", "--node-timeout", "2s", "--format"];
         let report = in_folder(folder, &[&args[..], &["text"]].concat()).out;

@@ -7,7 +7,7 @@ use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Lost;
 use crate::analysis::explain::{self, Ballot, Failover};
 use crate::cli::explain::cluster::{explain_event, mechanisms};
-use engine::service::{Account, Service};
+use engine::service::{Availability, Service};
 use engine::trace::Event;
 use engine::trace::text::{denied, headline};
 use engine::world::World;
@@ -103,10 +103,10 @@ impl<'a> ClusterJson<'a> {
     pub fn of(w: &'a World, outlook: &[String]) -> Self {
         let (failovers, recaps): (Vec<Failover>, Vec<Recap>) =
             explain::analyse(w).into_iter().unzip();
-        let account = Account::of(w);
+        let availability = Availability::of(w);
         let mut json = ClusterJson { failovers: Vec::new(), unserved: Vec::new() };
         for (failover, mut recap) in failovers.iter().zip(recaps) {
-            recap.link_to(w, &account);
+            recap.link_to(w, &availability);
             json.failovers.push(FailoverJson::of(failover, &recap, w, outlook));
         }
         let is_told = |name: &String| {

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use super::ledger::owners::{Owners, Process};
 use super::violation::Violation;
 use crate::base::{Dur, SimTime};
-use crate::service::{Account, Watch};
+use crate::service::{Availability, Watch};
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::World;
 use commands::AcceptedCommands;
@@ -135,11 +135,11 @@ impl ServiceCheck {
     }
 
     pub fn downtime(&self, w: &World) -> Downtime {
-        let account = Account::of(w);
+        let availability = Availability::of(w);
         Downtime {
-            total: account.downtime(),
+            total: availability.downtime(),
             needless: self.overdue.as_ref().map_or(Dur::ZERO, |overdue| overdue.needless),
-            with_two_masters: account.time_with_two_masters(),
+            with_two_masters: availability.time_with_two_masters(),
             out_of_sync: self.out_of_sync,
         }
     }

@@ -5,7 +5,7 @@ use crate::base::{Dur, SimTime};
 use crate::check::recovery::{lacks_replicas_for_wait, time_limit};
 use crate::redis::ReplId;
 use crate::rerun::drills::StandardFault;
-use crate::service::{Account, RunningAccount, Service};
+use crate::service::{Availability, RunningAvailability, Service};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::dataset::Dataset;
@@ -22,7 +22,7 @@ pub struct Drill {
     /// For each master among the victims, its place in its stream, and the same place under each
     /// later id of that stream. A server itself remembers only one failover.
     streams: Vec<Vec<(ReplId, i64)>>,
-    account: RunningAccount,
+    availability: RunningAvailability,
     /// When the copy was last looked at.
     looked_at: SimTime,
     /// When it was last found without service.
@@ -30,14 +30,14 @@ pub struct Drill {
 }
 
 impl Drill {
-    /// `account` saves time if it has followed the original's run.
+    /// `availability` saves time if it has followed the original's run.
     pub fn strike(
         original: &World,
         nodes: &[HostId],
         fault: &StandardFault,
-        mut account: RunningAccount,
+        mut availability: RunningAvailability,
     ) -> Drill {
-        let (service, _) = account.read(original);
+        let (service, _) = availability.read(original);
         let dead = masters(&service).into_iter().filter(|master| nodes.contains(master));
         let streams = dead.map(|it| Vec::from_iter(original.dataset(it).position)).collect();
         let mut world = quiet_copy(original);
@@ -46,11 +46,11 @@ impl Drill {
             world.act(&(fault.action)(node));
         }
         let now = world.now();
-        Drill { world, streams, account, looked_at: now, up_since: now }
+        Drill { world, streams, availability, looked_at: now, up_since: now }
     }
 
     pub fn service(&mut self) -> Service {
-        let (service, _) = self.account.read(&self.world);
+        let (service, _) = self.availability.read(&self.world);
         service
     }
 
@@ -75,14 +75,14 @@ impl Drill {
             self.world.run_until(next);
             self.looked_at = next;
             self.follow_streams();
-            let (service, account) = self.account.read(&self.world);
+            let (service, availability) = self.availability.read(&self.world);
             if !service.is_up() {
                 self.up_since = next;
                 while_down(&self.world);
             } else if next.since(self.up_since) >= calm
                 && !lacks_replicas_for_wait(&self.world, &service)
             {
-                return Some(self.judge_recovery(original, &service, &account));
+                return Some(self.judge_recovery(original, &service, &availability));
             }
         }
         Some(Readiness::NoRecovery)
@@ -100,10 +100,15 @@ impl Drill {
         }
     }
 
-    fn judge_recovery(&self, before: &World, service: &Service, account: &Account) -> Readiness {
+    fn judge_recovery(
+        &self,
+        before: &World,
+        service: &Service,
+        availability: &Availability,
+    ) -> Readiness {
         let after = &self.world;
         let mut downtime = Dur::ZERO;
-        for outage in &account.outages {
+        for outage in &availability.outages {
             downtime += outage.span.overlap(before.now(), after.now());
         }
         let successors = masters(service);

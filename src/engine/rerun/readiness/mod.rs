@@ -11,7 +11,7 @@ use super::Budget;
 use super::budget::Spent;
 use super::drills::{HOST, KILL, StandardFault, ZONE};
 use crate::base::{Dur, Id as _};
-use crate::service::{Reason, RunningAccount, Service};
+use crate::service::{Reason, RunningAvailability, Service};
 use crate::trace::HostId;
 use crate::world::{World, plan::Place};
 
@@ -128,7 +128,7 @@ fn worst_aftermath(
     let mut events = 0;
     for passed_over in ways_to_break_ties(w, nodes) {
         let before = without_failover_by(w, &passed_over);
-        let mut drill = Drill::strike(&before, nodes, fault, RunningAccount::default());
+        let mut drill = Drill::strike(&before, nodes, fault, RunningAvailability::default());
         let readiness = drill.advance(&before, limit.saturating_sub(events), |_| {});
         events += drill.world.dispatched() - w.dispatched();
         let Some(readiness) = readiness else { return Spent { answer: None, events } };

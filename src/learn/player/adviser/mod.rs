@@ -23,7 +23,7 @@ use crate::analysis::advice::{Advice, Case, advise};
 use engine::base::{Dur, Lang, Localized, SimTime, localized};
 use engine::check::Book;
 use engine::rerun::Workers;
-use engine::service::Account;
+use engine::service::Availability;
 use engine::trace::Level;
 use engine::world::plan::{Action, Plan};
 use engine::world::{World, time_travel::Timeline};
@@ -103,7 +103,7 @@ impl AdviceQuestion {
         }
         let directory = Directory::of_run(world);
         let plan = advice.as_ref().and_then(|advice| advice.plans().first());
-        let stuck_clients = Account::of(world).stuck_clients(world);
+        let stuck_clients = Availability::of(world).stuck_clients(world);
         let stuck = stuck_clients.iter().find(|stuck| !stuck.span.is_over);
         Some(Consultation {
             at: self.at.since(world.formed_at.unwrap_or_default()),

@@ -93,7 +93,9 @@ impl Scene<'_> {
             }
             _ => tr!(lang, "writes fail", "写入失败"),
         };
-        let Some(outage) = self.account.open_outage() else { return Phrase::new(state, Ink::Warn) };
+        let Some(outage) = self.availability.open_outage() else {
+            return Phrase::new(state, Ink::Warn);
+        };
         let length = outage.span.length().rounded();
         let whole = tr!(lang, "{state}; outage of {length} so far", "{state}；已不可用 {length}");
         Phrase::of([whole, state], Ink::Warn)
@@ -115,7 +117,7 @@ impl Scene<'_> {
     /// Names the latest failover or outage, while writes are served.
     fn outcome(&self) -> Phrase {
         let lang = self.lang;
-        let last_outage = self.account.outages.last().map(|outage| outage.span);
+        let last_outage = self.availability.outages.last().map(|outage| outage.span);
         let is_latest = |at: SimTime| last_outage.is_none_or(|outage| outage.from <= at);
         if let Some(takeover) = self.totals.takeovers.last().filter(|it| is_latest(it.at)) {
             let name = &takeover.by;

@@ -86,14 +86,14 @@ impl Scene<'_> {
     fn still_relevant(&self, last: &LaneFailover) -> Option<FailoverProgress> {
         let mut finished = self.finished_failover(last)?;
         finished.awaits_first_write = self.awaits_first_write(&finished, last);
-        let last_outage = self.account.outages.last();
+        let last_outage = self.availability.outages.last();
         let is_outdated = last_outage.is_some_and(|outage| outage.span.from > finished.served_at());
         (!is_outdated).then_some(finished)
     }
 
     /// Whether any outage touches this time, also one that no failover explains.
     pub(super) fn has_outage_between(&self, from: SimTime, to: SimTime) -> bool {
-        self.account.outages.iter().any(|it| it.span.from <= to && from <= it.span.to)
+        self.availability.outages.iter().any(|it| it.span.from <= to && from <= it.span.to)
     }
 
     pub(super) fn can_fail_over(&self) -> bool {
@@ -148,7 +148,10 @@ impl Scene<'_> {
             .or(suspected)?
             .min(self.now());
         let host = HostId::new(victim);
-        let outage = self.account.outage_of(host, began, self.now()).or(self.account.open_outage());
+        let outage = self
+            .availability
+            .outage_of(host, began, self.now())
+            .or(self.availability.open_outage());
         Some(outage.map_or(began, |outage| absent_since(outage, host, began)))
     }
 
@@ -171,7 +174,8 @@ impl Scene<'_> {
         }
         let mut milestones = known.milestones;
         milestones.writable = milestones.writable.filter(|at| *at <= self.now());
-        let outage = outage_of(&self.account, known.victim, &milestones).map(|outage| outage.span);
+        let outage =
+            outage_of(&self.availability, known.victim, &milestones).map(|outage| outage.span);
         let began = drawn_phases(&milestones).first().map_or(won, |time| time.from);
         Some(FailoverProgress {
             victim,

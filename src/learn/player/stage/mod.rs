@@ -76,7 +76,7 @@ use crate::analysis::explain::prospect::Prospect;
 use crate::learn::player::typed_commands::TypedCommands;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Bytes, Dur, Id, Lang, SimTime, tr};
-use engine::service::{Account, Service};
+use engine::service::{Availability, Service};
 use engine::trace::{Event, HostId};
 use engine::world::probe::lanes::Lanes;
 use engine::world::probe::view::{ClusterView, Observer, SlotRun};
@@ -152,7 +152,7 @@ pub(crate) struct Scene<'a> {
     message_time: Dur,
     view: ClusterView,
     service: Service,
-    account: Account,
+    availability: Availability,
     totals: Arc<Totals>,
     prospects: &'a [Prospect],
     derived: SceneCache<'a>,
@@ -180,7 +180,7 @@ struct SceneCache<'a> {
 impl<'a> Scene<'a> {
     pub fn new(moment: RunMoment<'a>) -> Scene<'a> {
         let world = moment.timeline.world();
-        let (service, account) = moment.accounts.service(moment.timeline);
+        let (service, availability) = moment.accounts.service(moment.timeline);
         let scene = Scene {
             timeline: moment.timeline,
             world,
@@ -191,7 +191,7 @@ impl<'a> Scene<'a> {
             message_time: Dur::ZERO,
             view: world.view_in(Observer::Truth, moment.lang),
             service,
-            account,
+            availability,
             totals: moment.accounts.totals(moment.timeline),
             prospects: moment.accounts.prospects(moment.timeline),
             derived: SceneCache::default(),

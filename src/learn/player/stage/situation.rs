@@ -128,7 +128,12 @@ impl Scene<'_> {
             && let Some(winner) = failover.winner
         {
             self.situation_after(failover, winner)
-        } else if self.account.outages.last().is_some_and(|outage| self.is_news(outage.span.to)) {
+        } else if self
+            .availability
+            .outages
+            .last()
+            .is_some_and(|outage| self.is_news(outage.span.to))
+        {
             Some(Situation::Restored)
         } else if self.node_hosts().any(|node| self.is_stray(node)) {
             // After SENTINEL FAILOVER, the new master is one before any sentinel names it.

@@ -12,7 +12,7 @@ use engine::base::{Dur, Id as _};
 use engine::params::Config;
 use engine::rerun::drills::RESTART;
 use engine::rerun::readiness::{Drill, masters, quiet_copy};
-use engine::service::{RunningAccount, Service};
+use engine::service::{RunningAvailability, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::Action;
@@ -97,7 +97,7 @@ fn drill(w: &World, master: HostId, events: u64) -> Option<RestartLoss> {
     if !before.db(master)?.contains(recent.as_bytes()) {
         return None;
     }
-    let mut drill = Drill::strike(&before, &[master], &RESTART, RunningAccount::default());
+    let mut drill = Drill::strike(&before, &[master], &RESTART, RunningAvailability::default());
     drill.advance(&before, events, |_| {})?;
     let writers = masters(&drill.service());
     let is_kept = |key: &str| {

@@ -14,7 +14,7 @@ use crate::verify::hunt::Hunt;
 use engine::base::{Address, Dur, Rng, SimTime};
 use engine::redis::Addr;
 use engine::resp::Value;
-use engine::service::{Account, MIN_OUTAGE, RunningAccount, Service};
+use engine::service::{Availability, MIN_OUTAGE, RunningAvailability, Service};
 use engine::trace::{HostId, Level};
 use engine::world::{World, plan::Formation};
 
@@ -187,10 +187,11 @@ fn is_in_short_pause(w: &World) -> bool {
 /// Checks that the outages and stalls of the finished run are those moments at which a slot was not
 /// served. A very short interruption begins none, and a very short recovery ends none.
 fn check_history(w: &World, moments: &[(SimTime, bool)], tally: &mut Tally) {
-    let account = Account::of(w);
+    let availability = Availability::of(w);
     let changes = Vec::from_iter(w.stances.changes.iter().map(|(at, _)| *at));
     for &(at, was_up) in moments {
-        let mut spans = account.outages.iter().chain(&account.stalls).map(|outage| outage.span);
+        let mut spans =
+            availability.outages.iter().chain(&availability.stalls).map(|outage| outage.span);
         let is_in_outage = spans.any(|span| span.from <= at && at < span.to);
         let is_about_to_change =
             changes.iter().any(|change| (at..at + MIN_OUTAGE).contains(change));
@@ -214,10 +215,10 @@ fn judge(scenario: &Scenario, seed: u64) -> Tally {
     let mut rng = Rng::named(seed, "judge");
     let times = BTreeSet::from_iter((0..MOMENTS).map(|_| formed + Dur(rng.below64(length.0))));
     let mut moments = Vec::new();
-    let mut running = RunningAccount::default();
+    let mut running = RunningAvailability::default();
     for at in times {
         w.run_until(at);
-        if running.read(&w) != (Service::of(&w), Account::of(&w)) {
+        if running.read(&w) != (Service::of(&w), Availability::of(&w)) {
             tally.mistakes.push(format!("at {at:?}, the running account differs from a new one"));
         }
         if is_work_ending(&w) {
@@ -354,14 +355,14 @@ fn the_running_account_follows_a_reshard_forward_and_back() {
     let scenario = scenario::load("lessons/11-reshard".as_ref()).expect("a scenario");
     let mut w = World::new(scenario.plan, 1, Level::Headline);
     assert!(w.run_until_formed());
-    let mut running = RunningAccount::default();
+    let mut running = RunningAvailability::default();
     let mut earlier_worlds = Vec::new();
     while w.stances.changes.len() < 500 {
         let revision = w.stances.revision;
         assert!(w.since_formed(w.now()) < scenario.script.over().0 as i64, "no reshard");
         w.step();
         if w.stances.revision != revision {
-            assert_eq!(running.read(&w), (Service::of(&w), Account::of(&w)));
+            assert_eq!(running.read(&w), (Service::of(&w), Availability::of(&w)));
             if revision.is_multiple_of(50) {
                 earlier_worlds.push(w.clone());
             }
@@ -369,6 +370,6 @@ fn the_running_account_follows_a_reshard_forward_and_back() {
     }
     assert!(!earlier_worlds.is_empty());
     for w in earlier_worlds.iter().rev() {
-        assert_eq!(running.read(w), (Service::of(w), Account::of(w)));
+        assert_eq!(running.read(w), (Service::of(w), Availability::of(w)));
     }
 }

@@ -12,7 +12,7 @@ use crate::scenario::console::steps;
 use engine::base::{Dur, Id, Lang, SimTime};
 use engine::check::Cause as LossCause;
 use engine::check::ledger::{LossCourse, WriterLoss};
-use engine::service::{Account, Reason, Refusal, Service};
+use engine::service::{Availability, Reason, Refusal, Service};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
@@ -29,24 +29,29 @@ pub(in crate::learn::player::coach) struct Evidence<'a> {
     world: &'a World,
     totals: Arc<Totals>,
     service: Service,
-    pub account: Account,
+    pub availability: Availability,
 }
 
 impl<'a> Evidence<'a> {
     pub fn of(WatchedRun { timeline, accounts }: WatchedRun<'a>) -> Evidence<'a> {
-        let (service, account) = accounts.service(timeline);
-        Evidence { world: timeline.world(), totals: accounts.totals(timeline), service, account }
+        let (service, availability) = accounts.service(timeline);
+        Evidence {
+            world: timeline.world(),
+            totals: accounts.totals(timeline),
+            service,
+            availability,
+        }
     }
 
     /// Returns whether there has been an outage, a lost write or a stuck client.
     pub fn has_damage(&self) -> bool {
-        self.account.downtime() >= NOTICEABLE
+        self.availability.downtime() >= NOTICEABLE
             || self.latest_loss().is_some()
-            || !self.account.stuck_clients(self.world).is_empty()
+            || !self.availability.stuck_clients(self.world).is_empty()
     }
 
     pub fn has_replaced_dead_master(&self) -> bool {
-        let mut causes = self.account.outages.iter().flat_map(|outage| &outage.causes);
+        let mut causes = self.availability.outages.iter().flat_map(|outage| &outage.causes);
         causes.any(|(cause, span)| {
             let is_during = |it: &Takeover| span.from <= it.at && it.at <= span.to;
             let is_replaced = self.takeovers_from(cause.master).any(is_during);
@@ -57,14 +62,14 @@ impl<'a> Evidence<'a> {
     pub fn has_replaced_master_without_outage(&self) -> bool {
         self.totals.takeovers.iter().any(|takeover| {
             let after = takeover.at + NOTICEABLE;
-            let mut spans = self.account.outages.iter().map(|outage| outage.span);
+            let mut spans = self.availability.outages.iter().map(|outage| outage.span);
             let is_calm = !spans.any(|it| it.from <= after && takeover.at <= it.to + NOTICEABLE);
             is_calm && after <= self.now()
         })
     }
 
     pub fn has_had_two_masters(&self) -> bool {
-        self.account.two_masters.iter().any(|time| time.span.length() >= NOTICEABLE)
+        self.availability.two_masters.iter().any(|time| time.span.length() >= NOTICEABLE)
     }
 
     pub fn has_used_replaced_master(&self) -> bool {
@@ -187,9 +192,12 @@ impl<'a> Evidence<'a> {
     /// Returns a master that has been dead for longer than a failover takes, while nothing was
     /// wrong but dead nodes, and since when.
     fn unreplaced_master(&self) -> Option<(HostId, SimTime)> {
-        let (cause, span) = self.account.open_outage()?.causes.iter().find(|(cause, span)| {
-            cause.reason == Reason::Down && !span.is_over && span.length() >= self.time_to_give_up()
-        })?;
+        let (cause, span) =
+            self.availability.open_outage()?.causes.iter().find(|(cause, span)| {
+                cause.reason == Reason::Down
+                    && !span.is_over
+                    && span.length() >= self.time_to_give_up()
+            })?;
         let mut faults = self.world.journal.during(self.shortly_before(self.now()), self.now());
         let has_only_deaths = faults.all(|fault| match fault.kind {
             FaultKind::Command => true,

@@ -14,7 +14,7 @@ use crate::support::report::counted;
 use engine::base::{Dur, Error, error, tr};
 use engine::check::recovery::RunLength;
 use engine::rerun::{self, Harm, HarmKind};
-use engine::service::Account;
+use engine::service::Availability;
 use engine::world::{World, plan::Plan, time_travel::Timeline};
 
 /// The most changes that are listed.
@@ -70,7 +70,7 @@ impl Review {
                 "还没有可以复盘的：到目前为止没有中断，也没有丢失写入。"
             ));
         }
-        let end = last_trouble(world, &evidence.account);
+        let end = last_trouble(world, &evidence.availability);
         let source = with_past_actions(source, run.timeline, end)?;
         let search = SlicedSearch::new(Scenario::read(&source, Directives::Known)?, end);
         let state = ReviewState::Searching(Box::new(search));
@@ -206,11 +206,11 @@ impl Review {
 }
 
 /// Returns the time of the last step, or the beginning of the last outage if that is later.
-fn last_trouble(world: &World, account: &Account) -> Dur {
+fn last_trouble(world: &World, availability: &Availability) -> Dur {
     let formed = world.formed_at.unwrap_or_default();
     let last_step = world.plan.steps.iter().map(|step| step.at).max();
     // An outage can begin long after its cause, as it does with a full disk.
-    let last_outage = account.outages.last().map(|outage| outage.span.from.since(formed));
+    let last_outage = availability.outages.last().map(|outage| outage.span.from.since(formed));
     last_step.max(last_outage).unwrap_or_default()
 }
 

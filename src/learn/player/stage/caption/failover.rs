@@ -116,7 +116,7 @@ impl Scene<'_> {
         let Situation::Won { victim, .. } = self.situation() else { return None };
         let failover = self.failover()?;
         let promoted = failover.promoted;
-        let outage = self.account.outage_of(HostId::new(victim), failover.began, promoted)?;
+        let outage = self.availability.outage_of(HostId::new(victim), failover.began, promoted)?;
         let is_refusal = |cause: &Cause| cause.reason == Reason::Refuses(Refusal::ClusterDown);
         let late = outage.causes.iter().filter(|(it, span)| is_refusal(it) && span.to >= promoted);
         let masters = BTreeSet::from_iter(late.map(|(cause, _)| cause.master));

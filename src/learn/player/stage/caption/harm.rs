@@ -43,7 +43,7 @@ impl Scene<'_> {
     pub(in crate::learn::player::stage) fn loss(&self) -> Option<CauseCount> {
         let LostWrites { at, cause, .. } = *self.totals.losses.last()?;
         let count = self.totals.lost_by(cause);
-        let has_later_outage = self.account.outages.last().is_some_and(|it| it.span.from > at);
+        let has_later_outage = self.availability.outages.last().is_some_and(|it| it.span.from > at);
         let is_outdated = has_later_outage || !self.is_news(at);
         let is_shown = at >= self.ago(HARM_SHOWN) || !is_outdated;
         is_shown.then_some(CauseCount { cause, count })
@@ -71,21 +71,22 @@ impl Scene<'_> {
 
     /// Whether a client is stuck, or has just failed although the latest outage was over.
     pub(in crate::learn::player::stage) fn has_failing_client(&self) -> bool {
-        let served_since = self.account.outages.last().map(|it| it.span.to).unwrap_or_default();
+        let served_since =
+            self.availability.outages.last().map(|it| it.span.to).unwrap_or_default();
         let since = self.ago(FAILURE_WINDOW).max(served_since);
         let has_failed = |client| self.requests_between(client, since, self.now()).failed() > 0;
         self.client_hosts().any(has_failed)
             || self.tied_client().is_some()
-            || self.account.stuck_clients(self.world).iter().any(|it| !it.span.is_over)
+            || self.availability.stuck_clients(self.world).iter().any(|it| !it.span.is_over)
     }
 
     /// Returns a client that cannot write although the servers would let it, or could not around
     /// the latest outage.
     pub(super) fn stuck_client(&self) -> Option<StuckClient> {
-        let began = self.account.outages.last().map(|outage| outage.span.from);
+        let began = self.availability.outages.last().map(|outage| outage.span.from);
         let is_news =
             |to: SimTime| began.is_some_and(|began| to >= began) && to >= self.ago(HARM_SHOWN);
-        let all = self.account.stuck_clients(self.world);
+        let all = self.availability.stuck_clients(self.world);
         all.into_iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))
     }
 
@@ -158,7 +159,7 @@ impl Scene<'_> {
     /// Counts the failures of a client in the last second, unless an outage accounts for them.
     fn failing_client(&self) -> Option<String> {
         let since = self.ago(FAILURE_WINDOW);
-        let outage = self.account.outages.last();
+        let outage = self.availability.outages.last();
         if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
             return None;
         }

@@ -37,7 +37,7 @@ impl Scene<'_> {
     }
 
     pub(super) fn explain_restoration(&self) -> Option<String> {
-        let outage = self.account.outages.last()?;
+        let outage = self.availability.outages.last()?;
         let story = self.lang.scope(|| story(self.world, outage));
         let time = outage.span.length().rounded();
         Some(tr!(

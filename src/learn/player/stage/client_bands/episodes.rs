@@ -113,7 +113,7 @@ impl Scene<'_> {
         let is_waiting = |wait: &Episode| {
             wait.is_open && wait.kind != EpisodeKind::Disconnected && wait.time.from <= last
         };
-        let is_in_outage = self.account.open_outage().is_some_and(|it| it.span.from <= last);
+        let is_in_outage = self.availability.open_outage().is_some_and(|it| it.span.from <= last);
         let goes_on = self.now() < last + AFTERGLOW || is_in_outage || waits.iter().any(is_waiting);
         (window.to == self.now() && goes_on).then_some(last)
     }

@@ -207,7 +207,7 @@ impl Scene<'_> {
     fn end_of_afterwards(&self, story: &Story) -> SimTime {
         let Some(end) = story.attempt.promotion.and(story.end()) else { return self.now() };
         let failovers = self.attempts().into_iter().map(|attempt| attempt.began);
-        let outages = self.account.outages.iter().map(|outage| outage.span.from);
+        let outages = self.availability.outages.iter().map(|outage| outage.span.from);
         let next = failovers.chain(outages).filter(|&began| began > end).min();
         next.map_or(self.now(), |next| SimTime(next.0 - 1))
     }

@@ -259,7 +259,8 @@ impl Scene<'_> {
             story.steps.push(Step::new(Phase::Start, Some(promotion.at), Some(promotion.at)));
         }
         let victim = HostId::new(story.attempt.victim);
-        story.outage = outage_of(&self.account, victim, &promotion.milestones).map(|it| it.span);
+        story.outage =
+            outage_of(&self.availability, victim, &promotion.milestones).map(|it| it.span);
         let mut served = promotion.at;
         if let Some(outage) = story.outage {
             served = served.max(outage.to);

@@ -63,7 +63,7 @@ fn judge_totals(scene: &Scene<'_>, run: &Outcome, summary: &Summary) {
     for (cause, count) in by_cause {
         assert_eq!(totals.lost_by(cause), count, "writes lost by {cause:?}");
     }
-    let outages = Vec::from_iter(summary.account.outages.iter().map(|outage| outage.span));
+    let outages = Vec::from_iter(summary.availability.outages.iter().map(|outage| outage.span));
     assert_eq!(totals.outages, outages, "outages");
     let promotions = summary.failovers.iter().filter_map(|recap| recap.milestones.promoted);
     let takeovers = totals.takeovers.iter().map(|takeover| takeover.at);

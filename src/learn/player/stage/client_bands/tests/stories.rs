@@ -220,8 +220,11 @@ fn no_lesson_is_healthy_while_a_master_refuses_or_a_client_fails() {
             player.go(ms);
             let scene = player.scene();
             let failed = scene.totals.requests.failed();
-            let is_past_outage =
-                scene.account.outages.last().is_none_or(|it| it.span.to < scene.ago(Dur::ms(100)));
+            let is_past_outage = scene
+                .availability
+                .outages
+                .last()
+                .is_none_or(|it| it.span.to < scene.ago(Dur::ms(100)));
             let has_trouble = failed > failed_before && is_past_outage
                 || scene.node_hosts().any(|node| scene.is_refusing(node));
             if has_trouble && player.header().starts_with("healthy") {

@@ -57,7 +57,7 @@ pub struct TwoMasters {
 /// What happened to the service from time zero until now. The last outage and the last time with
 /// two masters may not be over, and then count however short they are so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Account {
+pub struct Availability {
     /// In chronological order.
     pub outages: Vec<Outage>,
     /// In chronological order.
@@ -66,8 +66,8 @@ pub struct Account {
     pub stalls: Vec<Outage>,
 }
 
-impl Account {
-    pub fn of(w: &World) -> Account {
+impl Availability {
+    pub fn of(w: &World) -> Availability {
         let mut reader = RecordReader::new(w);
         reader.read_until(w, w.now());
         reader.book.finish(w.now())
@@ -108,17 +108,17 @@ impl Account {
     }
 }
 
-/// Keeps the account of one run for a caller that asks often, such as for every frame. As long as
+/// Keeps the availability of one run for a caller that asks often, such as for every frame. As long as
 /// the run goes forward, only the end of its record is read again.
 #[derive(Clone, Debug, Default)]
-pub struct RunningAccount {
+pub struct RunningAvailability {
     /// Has read the part of the record that the world no longer edits.
     settled: Option<RecordReader>,
 }
 
-impl RunningAccount {
-    /// Returns the same as [`Service::of`] and [`Account::of`].
-    pub fn read(&mut self, w: &World) -> (Service, Account) {
+impl RunningAvailability {
+    /// Returns the same as [`Service::of`] and [`Availability::of`].
+    pub fn read(&mut self, w: &World) -> (Service, Availability) {
         self.settled.take_if(|reader| !reader.can_continue(w));
         let settled = self.settled.get_or_insert_with(|| RecordReader::new(w));
         if let Some(until) = w.stances_settled_until() {
@@ -130,7 +130,7 @@ impl RunningAccount {
     }
 }
 
-/// Enters the changes and deadlines of a record in an account.
+/// Enters the changes and deadlines of a record in the history.
 #[derive(Clone, Debug)]
 struct RecordReader {
     replay: StanceReplay,
