@@ -2,6 +2,10 @@
 //!
 //! Items are named one by one, because the compiler would find no dead code in an exported module.
 
+pub mod account {
+    pub use crate::analysis::account::{Account, AccountReader};
+}
+
 pub mod cli {
     pub use crate::cli::{command, main};
 }
@@ -107,7 +111,9 @@ pub mod scenario {
     pub use crate::scenario::{real::Directives, vary::vary};
 
     pub mod library {
-        pub use crate::scenario::library::{count, find, inside, lessons, paths, scenarios};
+        pub use crate::scenario::library::{
+            all_paths, count, find, inside, lessons, paths, scenarios,
+        };
     }
 }
 

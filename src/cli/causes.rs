@@ -36,7 +36,7 @@ pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, event
 
 /// Adds a row for each group of lost writes. Without `-v`, the smaller ones share the last row.
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
-    let mut losses = summary.losses.clone().unwrap_or_default();
+    let mut losses = summary.losses.clone();
     let has_room = report.is_verbose() || losses.len() <= MAX_LOSSES + 1;
     let rest = if has_room { Vec::new() } else { losses.split_off(MAX_LOSSES) };
     losses.sort_by_key(|lost| lost.ack_times());
@@ -177,7 +177,7 @@ impl LossJson<'_> {
             faults: FaultJson::all(w, blame.of(Episode::loss(w, lost))),
             text: loss_text(w, lost),
         };
-        summary.losses.iter().flatten().filter(|lost| !lost.is_of_commands).map(json).collect()
+        summary.losses.iter().filter(|lost| !lost.is_of_commands).map(json).collect()
     }
 }
 
@@ -213,7 +213,7 @@ impl LostDataJson<'_> {
             keys: lost.keys,
             wiped: lost.is_wiped,
         };
-        summary.lost_data.iter().map(json).collect()
+        summary.account.writes.lost_data.iter().map(json).collect()
     }
 }
 

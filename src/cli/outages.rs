@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
+use crate::analysis::account::Account;
 use crate::analysis::explain::episodes::{Blame, Episode};
 use crate::analysis::explain::grounds::{Ground, grounds};
 use crate::analysis::explain::outage::{
@@ -16,7 +17,7 @@ use crate::analysis::explain::summary::Summary;
 use crate::slot::SLOTS;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use engine::base::tr;
-use engine::service::{Availability, MIN_OUTAGE, Outage, Reason, Span};
+use engine::service::{MIN_OUTAGE, Outage, Reason, Span};
 use engine::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
@@ -74,7 +75,8 @@ impl OutageRow {
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
-    let all = summary.availability.outages.len() + summary.availability.splits().count();
+    let all =
+        summary.account.availability.outages.len() + summary.account.availability.splits().count();
     let mut columns =
         vec![Column::right(tr!("from", "开始")), Column::right(tr!("lasted", "时长"))];
     if w.is_cluster() {
@@ -105,13 +107,13 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
 /// Returns at most `most` rows in chronological order. Times that are not over count as longest.
 fn longest_rows(w: &World, summary: &Summary, most: usize, most_causes: usize) -> Vec<OutageRow> {
     let rank = |span: Span| (span.is_over, Reverse(span.length()));
-    let mut outages = Vec::from_iter(&summary.availability.outages);
+    let mut outages = Vec::from_iter(&summary.account.availability.outages);
     outages.sort_by_key(|outage| rank(outage.span));
     let mut rows = Vec::new();
     for outage in outages.iter().take(most) {
         rows.push(OutageRow::of_outage(w, outage, most_causes));
     }
-    for time in summary.availability.splits() {
+    for time in summary.account.availability.splits() {
         let masters = outage::names(w, &time.masters);
         let cause = tr!("rival masters: {masters}", "并存的主节点：{masters}");
         rows.push(OutageRow::new(time.span, cause));
@@ -143,12 +145,12 @@ fn extent(outage: &Outage) -> String {
 
 /// Adds what else clients met: stalls, and why some were stuck.
 pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
-    if let Some(sentence) = stalls_sentence(&summary.availability) {
+    if let Some(sentence) = stalls_sentence(&summary.account.availability) {
         report.text(sentence);
     }
     let mut by_setback: BTreeMap<_, Vec<_>> = BTreeMap::new();
     // In a gap that is mostly an outage, the usual setback is the outage's.
-    for stuck in summary.stuck.iter().filter(|it| it.own_part * 3 >= it.span.length()) {
+    for stuck in summary.account.stuck.iter().filter(|it| it.own_part * 3 >= it.span.length()) {
         by_setback.entry(stuck.setback).or_default().push(stuck.client);
     }
     for (setback, mut clients) in by_setback {
@@ -156,7 +158,8 @@ pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
         report.text(why_stuck(w, &clients, setback));
     }
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
-    for why in summary.stuck.iter().filter_map(|stuck| why_on_replica(w, stuck)).take(most) {
+    for why in summary.account.stuck.iter().filter_map(|stuck| why_on_replica(w, stuck)).take(most)
+    {
         report.text(why);
     }
 }
@@ -247,8 +250,8 @@ struct StuckJson<'a> {
 
 impl ServiceJson<'_> {
     /// Must be called in English.
-    pub fn of<'a>(w: &'a World, blame: &Blame) -> ServiceJson<'a> {
-        let availability = Availability::of(w);
+    pub fn of<'a>(w: &'a World, account: &Account, blame: &Blame) -> ServiceJson<'a> {
+        let availability = &account.availability;
         let mut two_masters = Vec::new();
         for time in &availability.two_masters {
             let (from_ms, to_ms) = ends(w, time.span);
@@ -261,7 +264,7 @@ impl ServiceJson<'_> {
             });
         }
         let mut stuck_clients = Vec::new();
-        for stuck in availability.stuck_clients(w) {
+        for stuck in &account.stuck {
             let (from_ms, to_ms) = ends(w, stuck.span);
             stuck_clients.push(StuckJson {
                 client: w.names.host_name(stuck.client),

@@ -180,7 +180,7 @@ pub fn paths() -> impl Iterator<Item = String> {
 }
 
 /// Like [`paths`], with the scenarios for comparisons.
-pub(crate) fn all_paths() -> impl Iterator<Item = String> {
+pub fn all_paths() -> impl Iterator<Item = String> {
     paths().chain(paths_of(COMPARISONS))
 }
 

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::losses::lost_writes;
+use crate::analysis::account::Account;
 use engine::base::{Dur, SimTime};
 use engine::check::{self, Outcome, ledger::LossGroup};
 use engine::rerun::{Amount, first_master};
-use engine::service::{self, Availability, Reason, Span};
+use engine::service::{self, Reason, Span};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::Entry;
@@ -46,10 +46,11 @@ impl Episode {
     pub fn all(outcome: &Outcome) -> Vec<Episode> {
         let w = &outcome.world;
         let mut all = Vec::new();
-        for outage in Availability::of(w).outages {
+        let account = Account::of_run(outcome);
+        for outage in &account.availability.outages {
             all.extend(outage.causes.iter().map(|&(cause, span)| Episode::outage(w, cause, span)));
         }
-        let losses = lost_writes(w, &outcome.book).into_iter().filter(|it| !it.is_of_commands);
+        let losses = account.writes.loss_groups(w).into_iter().filter(|it| !it.is_of_commands);
         all.extend(losses.map(|lost| Episode::loss(w, &lost)));
         all.sort();
         all

@@ -1,8 +1,9 @@
 //! The sentences about what clients have suffered: outages, stalls, second masters and being stuck.
 
 use super::outage::names;
+use crate::analysis::account::Account;
 use engine::base::{Dur, tr};
-use engine::check::ledger::longest_gaps;
+use engine::check::Writes;
 use engine::redis::tools::clients::{LibraryRules, history::Setback};
 use engine::service::{Availability, StuckClient};
 use engine::trace::HostId;
@@ -30,12 +31,13 @@ pub(crate) fn outages_sentence(availability: &Availability) -> Option<String> {
 }
 
 /// Explains why the longest outage exceeds a client's longest gap, which is that of one shard.
-pub(crate) fn shifting_sentence(w: &World, availability: &Availability) -> Option<String> {
-    let outage = availability.longest_outage()?;
+pub(crate) fn shifting_sentence(account: &Account) -> Option<String> {
+    let outage = account.availability.longest_outage()?;
     let has_shifted = outage.time_by_slots.keys().any(|&slots| slots < outage.slots.len());
-    let mut gaps = longest_gaps(w).filter(|(client, _)| outage.clients.contains_key(client));
+    let mut clients =
+        account.writes.clients.iter().filter(|it| outage.clients.contains_key(&it.host));
     let is_shorter = |gap: Dur| gap * 20 < outage.span.length() * 19;
-    (has_shifted && gaps.any(|(_, gap)| gap.is_some_and(is_shorter))).then(|| {
+    (has_shifted && clients.any(|it| it.gap_length().is_some_and(is_shorter))).then(|| {
         tr!("Some slots were down for only a part of it.", "其中有些槽只有部分时间不可用。")
     })
 }
@@ -65,25 +67,19 @@ pub(crate) fn split_sentence(availability: &Availability) -> Option<String> {
     })
 }
 
-/// Gives the longest gap of a stuck client, unless it was idle for most of that time.
-pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> Option<String> {
+/// Gives the gap in which a client was stuck.
+pub(crate) fn stuck_sentence(w: &World, writes: &Writes, stuck: &StuckClient) -> String {
     let client = w.names.host_name(stuck.client);
-    let Some(gap) = longest_gaps(w).find(|&(host, _)| host == stuck.client)?.1 else {
-        return Some(tr!(
-            "The client \"{client}\" could never write.",
-            "客户端“{client}”始终无法写入。"
-        ));
-    };
-    if gap > stuck.span.length() * 2 {
-        return None;
+    if writes.of_client(stuck.client).is_some_and(|it| it.ledger.acked == 0) {
+        return tr!("The client \"{client}\" could never write.", "客户端“{client}”始终无法写入。");
     }
-    let gap = gap.readable();
+    let gap = stuck.span.length().readable();
     let target = if w.is_cluster() {
         tr!(" to at least one shard", "至少一个分片")
     } else {
         String::new()
     };
-    Some(if stuck.span.is_over {
+    if stuck.span.is_over {
         tr!(
             "The client \"{client}\" could not write{target} for {gap}.",
             "客户端“{client}”有 {gap} 无法写入{target}。"
@@ -93,7 +89,7 @@ pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> Option<String> {
             "The client \"{client}\" could not write{target} for {gap}, and still cannot.",
             "客户端“{client}”已有 {gap} 无法写入{target}，仍未恢复。"
         )
-    })
+    }
 }
 
 /// Says what some stuck clients met. Only a rerun can tell which setting is to blame.
@@ -146,7 +142,7 @@ pub(crate) fn describe_setback(setback: Setback) -> String {
             tr!("too few replicas confirmed the writes", "确认写入的从节点不够")
         }
         Setback::Waited => {
-            tr!("most requests got no connection or no reply", "大多数请求连不上或等不到回复")
+            tr!("requests had to wait for a connection or a reply", "请求一直在等待连接或回复")
         }
         Setback::ReadOnly => {
             tr!("a replica answered READONLY", "写到了从节点上，收到的是 READONLY")

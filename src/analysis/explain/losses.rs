@@ -1,14 +1,13 @@
 //! The groups of lost writes: who acknowledged them and when, and the events that erased them.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::episodes::since_formed;
 use super::outage::names;
 use crate::support::report::{bytes, counted};
 use engine::base::{Id as _, SimTime, tr};
+use engine::check::Cause;
 use engine::check::ledger::{Loss, LossCourse, LossGroup, LostData};
-use engine::check::{Book, Cause};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::World;
 use engine::world::probe::stances::Role;
@@ -20,13 +19,6 @@ pub(crate) struct Removal {
     pub at: SimTime,
     /// Otherwise its process ended, and it had no append-only file.
     pub is_by_sync: bool,
-}
-
-/// Returns the losses of a run, the largest first.
-pub(super) fn lost_writes(w: &World, book: &Book) -> Vec<LossGroup> {
-    let mut all = book.losses(w);
-    all.sort_by_key(|lost| Reverse(lost.count));
-    all
 }
 
 /// Returns `None` if a node still has the writes, or the trace does not show it.

@@ -17,17 +17,17 @@ use std::collections::BTreeSet;
 use super::experience::overload_sentence;
 use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::fates::MasterFates;
-use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
+use super::losses::{lost_data_sentence, lost_sentence};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, shifting_sentence, split_sentence, stuck_sentence};
 use super::recap::Recap;
 use super::story::stops_process;
 use super::{forms_in_part, lost_masters, waits_for};
+use crate::analysis::account::Account;
 use crate::support::report::{Report, abbreviated_names, counted};
 use engine::base::{SimTime, tr};
-use engine::check::Book;
-use engine::check::ledger::{LossGroup, LostData};
-use engine::service::{Availability, Reason, Refusal, Service, Span, StuckClient};
+use engine::check::ledger::LossGroup;
+use engine::service::{Reason, Refusal, Service, Span};
 use engine::trace::HostId;
 use engine::world::World;
 
@@ -38,12 +38,9 @@ const MAX_CONDITIONS: usize = 3;
 pub(crate) struct Summary {
     /// What the deployment is waiting for, if it did not form.
     pub unformed: Option<Vec<String>>,
-    pub availability: Availability,
-    /// The worst comes first.
-    pub stuck: Vec<StuckClient>,
-    /// The largest comes first. `None` if no writes were counted.
-    pub losses: Option<Vec<LossGroup>>,
-    pub lost_data: Vec<LostData>,
+    pub account: Account,
+    /// The largest comes first.
+    pub losses: Vec<LossGroup>,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -79,43 +76,30 @@ pub(crate) struct Restart {
 
 impl Summary {
     pub fn of(w: &World) -> Summary {
+        Summary::of_account(w, Account::of(w, None))
+    }
+
+    pub fn of_account(w: &World, account: Account) -> Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
         let MasterFates { mut failovers, attempts, mut restarts, remarks } = MasterFates::of(w);
-        let availability = Availability::of(w);
         failovers.sort_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
-            recap.link_to(w, &availability);
+            recap.link_to(w, &account.availability);
         }
-        let service = Service::of(w);
-        let lost = if unformed.is_none() { Lost::all(w, &service) } else { Vec::new() };
+        let service = &account.service;
+        let lost = if unformed.is_none() { Lost::all(w, service) } else { Vec::new() };
         restarts.retain(|restart| !lost.iter().any(|lost| lost.masters.contains(&restart.master)));
         Summary {
             unformed,
-            stuck: availability.stuck_clients(w),
-            availability,
-            losses: None,
-            lost_data: Vec::new(),
+            losses: account.writes.loss_groups(w),
             failovers,
             attempts,
-            isolated: isolated_masters(w, &service, &lost),
+            isolated: isolated_masters(w, service, &lost),
+            account,
             lost,
             restarts,
             remarks,
         }
-    }
-
-    /// Adds the lost writes and data. The book must be closed.
-    pub fn add_losses(&mut self, w: &World, book: &Book) {
-        self.lost_data = book.lost_data(w);
-        let losses = lost_writes(w, book);
-        if !losses.is_empty() || engine::check::ledger(w, book, None).sent > 0 {
-            self.losses = Some(losses);
-        }
-    }
-
-    /// Returns the number of acknowledged writes that clients and commands have lost.
-    pub fn lost_writes(&self) -> u64 {
-        self.losses.iter().flatten().map(|lost| lost.count).sum()
     }
 
     /// Returns the failover with the longest outage, and among those the one that took longest.
@@ -126,7 +110,8 @@ impl Summary {
     /// Returns the failover that is the whole story: the only one, and from the beginning to the
     /// end of the only outage.
     pub fn clean_failover(&self) -> Option<&Recap> {
-        let ([recap], [outage]) = (&self.failovers[..], &self.availability.outages[..]) else {
+        let ([recap], [outage]) = (&self.failovers[..], &self.account.availability.outages[..])
+        else {
             return None;
         };
         let is_whole = outage.span.is_over
@@ -159,21 +144,23 @@ impl Summary {
             sentences.insert(0, overload);
         }
         // The worst harm comes first.
-        let mut outages = Vec::from_iter(outages_sentence(&self.availability));
-        outages.extend(shifting_sentence(w, &self.availability));
-        if self.availability.open_outage().is_some() {
+        let mut outages = Vec::from_iter(outages_sentence(&self.account.availability));
+        outages.extend(shifting_sentence(&self.account));
+        if self.account.availability.open_outage().is_some() {
             sentences.append(&mut outages);
         }
-        sentences.extend(lost_data_sentence(w, &self.lost_data));
-        sentences.extend(lost_sentence(self.lost_writes()));
-        if self.losses.is_none() {
-            sentences.extend(split_sentence(&self.availability));
+        sentences.extend(lost_data_sentence(w, &self.account.writes.lost_data));
+        sentences.extend(lost_sentence(self.account.writes.lost()));
+        if !self.account.writes.is_measured() {
+            sentences.extend(split_sentence(&self.account.availability));
         }
         sentences.extend(outages);
-        if self.availability.outages.is_empty() && !self.failovers.is_empty() {
+        if self.account.availability.outages.is_empty() && !self.failovers.is_empty() {
             sentences.push(tr!("There was no outage.", "服务没有中断。"));
         }
-        sentences.extend(self.stuck.first().and_then(|stuck| stuck_sentence(w, stuck)));
+        sentences.extend(
+            self.account.stuck.first().map(|it| stuck_sentence(w, &self.account.writes, it)),
+        );
         sentences.join(&tr!(" ", ""))
     }
 
@@ -187,7 +174,7 @@ impl Summary {
             return None;
         }
         let experience = Experience::of(w);
-        let is_main = self.availability.longest_outage().is_none_or(|outage| {
+        let is_main = self.account.availability.longest_outage().is_none_or(|outage| {
             experience.syncs.full() > 0
                 && experience.syncs.longest_gap() > outage.span.length() * SYNC_DOMINANCE
         });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::Original;
 use crate::analysis::explain::causes::{Causes, Culprits, has_one_fault};
 use engine::check::recovery::RunLength;
-use engine::check::{Cause, Outcome, ledger};
+use engine::check::{Cause, Outcome, Writes};
 use engine::rerun::gain::is_reduced;
 use engine::rerun::{Amount, Budget, Harm, HarmKind, Repeat, measure_all};
 use engine::world::{World, journal::Entry};
@@ -24,8 +24,8 @@ struct Costs {
 
 impl Costs {
     fn of(run: &Outcome, length: RunLength) -> Costs {
-        let lost_by = ledger(&run.world, &run.book, None).lost_by_cause;
-        Costs { harm: Harm::of(&run.world, &run.book, length), lost_by }
+        let writes = Writes::of(&run.world, &run.book);
+        Costs { harm: Harm::of(&run.world, &writes, length), lost_by: writes.lost_by_cause() }
     }
 
     fn lost(&self, cause: Option<Cause>) -> Amount {

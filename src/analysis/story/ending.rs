@@ -1,6 +1,7 @@
 //! The verdict on the end of a run, which `run`, `explain` and `serve` all print.
 
 use super::final_state::{client_facts, is_syncing, server_facts};
+use crate::analysis::account::Account;
 use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::analysis::advice::directory::Directory;
 use crate::analysis::advice::json::DiagnosisJson;
@@ -39,10 +40,7 @@ impl<'a> Ending<'a> {
 
     /// Returns what became of the masters. One that has only moved does not count as lost.
     pub fn summary(&self) -> Summary {
-        let mut summary = Summary::of(self.world);
-        if let Some(book) = self.book {
-            summary.add_losses(self.world, book);
-        }
+        let mut summary = Summary::of_account(self.world, Account::of(self.world, self.book));
         let Some(diagnosis) = &self.diagnosis else { return summary };
         let has = |kind: ProblemKind| !diagnosis.nodes(kind).is_empty();
         if has(ProblemKind::Moved) && !has(ProblemKind::LostMaster) {

@@ -47,7 +47,7 @@ pub(super) fn add(
     report.caveat(unsimulated::caveat([&*w.plan]));
     notes::add_misses(report, w);
     report.blank();
-    let shows_splits = report.is_verbose() && summary.availability.splits().count() > 0;
+    let shows_splits = report.is_verbose() && summary.account.availability.splits().count() > 0;
     if (needs_table_of_outages(summary) && size != StorySize::Minimal) || shows_splits {
         outages::add_table(report, w, summary);
     }
@@ -83,7 +83,9 @@ pub(super) fn add(
 fn history(w: &World, summary: &Summary) -> String {
     let history = summary.verdict(w);
     match summary.clean_failover().and_then(share_sentence) {
-        Some(share) if summary.stuck.is_empty() => tr!("{history} {share}", "{history}{share}"),
+        Some(share) if summary.account.stuck.is_empty() => {
+            tr!("{history} {share}", "{history}{share}")
+        }
         _ => history,
     }
 }
@@ -113,7 +115,7 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: Sto
 
 /// Returns whether the headline and the story leave open when and why writes were down.
 fn needs_table_of_outages(summary: &Summary) -> bool {
-    let outages = &summary.availability.outages;
+    let outages = &summary.account.availability.outages;
     let [outage] = &outages[..] else { return !outages.is_empty() };
     match &summary.failovers[..] {
         [] => {
@@ -241,7 +243,10 @@ fn add_failed_attempts(report: &mut Report, summary: &Summary) {
 fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
     let empty = summary.restarts.iter().filter(|restart| loaded_no_file(w, restart));
     let masters = BTreeSet::from_iter(empty.map(|restart| &restart.master));
-    if summary.losses.is_none() && summary.lost_data.is_empty() && !masters.is_empty() {
+    if !summary.account.writes.is_measured()
+        && summary.account.writes.lost_data.is_empty()
+        && !masters.is_empty()
+    {
         report.text(tr!(
             "{} had no file to load, and came back without data.",
             "{} 没有可加载的文件，重启后没有数据。",

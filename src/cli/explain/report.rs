@@ -25,7 +25,7 @@ pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
         return story;
     }
     // The phases explain only the outage, so they give way to a worse harm.
-    let room = if summary.lost_writes() > 0 { ROOM_FOR_RERUNS } else { LEAST_ROOM };
+    let room = if summary.account.writes.lost() > 0 { ROOM_FOR_RERUNS } else { LEAST_ROOM };
     if story.height() + room > MAX_LINES {
         story = lay_out_story(run, summary, StorySize::WithoutPhases);
     }
@@ -68,7 +68,7 @@ pub(super) fn with_findings(
             reruns.add_readiness(&mut report, run.world);
             report.blank();
             let most = if plan == PlanSize::Steps { 2 } else { 1 };
-            reruns.add_causes(&mut report, run.world, &summary.availability, most);
+            reruns.add_causes(&mut report, run.world, &summary.account.availability, most);
             if let Some(hindsight) = hindsight {
                 helps::add(&mut report, hindsight, max_rows);
             }

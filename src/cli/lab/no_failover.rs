@@ -30,7 +30,7 @@ pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> Error 
                 "`slotscope explain` 会模拟部署之后能否恢复"
             ))
         }
-        None => match summary.availability.open_outage() {
+        None => match summary.account.availability.open_outage() {
             Some(outage) => error!(
                 "no run recovers, so there is nothing to compare: {}",
                 "每次运行都没有恢复，所以无法比较不可用时间：{}",

@@ -13,7 +13,7 @@ use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::outages::ServiceJson;
 use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
-use engine::check::{self, InvariantResult, Outcome, Verdict, ledger::Ledger};
+use engine::check::{InvariantResult, Ledger, Outcome, Verdict, Writes};
 use engine::redis::tools::clients::App;
 use engine::trace::MODEL;
 use engine::world::World;
@@ -79,11 +79,13 @@ struct LedgerJson {
     acked: u64,
     refused: u64,
     unknown: u64,
+    waiting: u64,
     kept: u64,
     lost: u64,
     lost_by_cause: BTreeMap<&'static str, u64>,
     unserved: u64,
     reads: u64,
+    failed_reads: u64,
     stale_reads: u64,
 }
 
@@ -91,6 +93,8 @@ struct LedgerJson {
 struct WritesJson<'a> {
     #[serde(flatten)]
     total: LedgerJson,
+    /// The lost writes of commands. "Lost writes" in reports are these and `lost` together.
+    lost_of_commands: u64,
     clients: BTreeMap<&'a str, ClientJson>,
 }
 
@@ -160,14 +164,14 @@ impl<'a> RunJson<'a> {
                 ok: outcome.ok() && !outcome.is_stopped,
                 stopped: outcome.is_stopped,
             },
-            service: ServiceJson::of(w, blame),
+            service: ServiceJson::of(w, &summary.account, blame),
             verdict: ending.json(),
             losses: LossJson::all(w, &summary, blame),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
             known_failures: MixedCluster::of_run(w).known_failures(),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
-            writes: WritesJson::of(outcome),
+            writes: WritesJson::of(w, &summary.account.writes),
             requests: experience::requests_json(&experience),
             replication: experience::replication_json(w, &experience),
             choices: experience::choices_json(w),
@@ -196,23 +200,21 @@ impl<'a> MomentsJson<'a> {
 }
 
 impl<'a> WritesJson<'a> {
-    fn of(outcome: &'a Outcome) -> Self {
-        let w = &outcome.world;
+    fn of(w: &'a World, writes: &Writes) -> Self {
         let mut clients = BTreeMap::new();
-        for (host, gap) in check::ledger::longest_gaps(w) {
-            let name = w.names.host_name(host);
-            let client = ClientJson {
-                ledger: LedgerJson::of(&check::ledger::ledger_of_client(
-                    w,
-                    &outcome.book,
-                    Some(name),
-                )),
-                longest_gap_ms: gap.map(ms),
-                app: w.client(host).and_then(|client| client.app()).map(AppJson::of),
+        for client in &writes.clients {
+            let json = ClientJson {
+                ledger: LedgerJson::of(&client.ledger),
+                longest_gap_ms: client.gap_length().map(ms),
+                app: w.client(client.host).and_then(|client| client.app()).map(AppJson::of),
             };
-            clients.insert(name, client);
+            clients.insert(w.names.host_name(client.host), json);
         }
-        WritesJson { total: LedgerJson::of(&check::ledger(w, &outcome.book, None)), clients }
+        WritesJson {
+            total: LedgerJson::of(&writes.total()),
+            lost_of_commands: writes.lost() - writes.total().lost,
+            clients,
+        }
     }
 }
 
@@ -224,11 +226,13 @@ impl LedgerJson {
             acked: ledger.acked,
             refused: ledger.refused,
             unknown: ledger.unknown,
+            waiting: ledger.waiting,
             kept: ledger.kept,
             lost: ledger.lost,
             lost_by_cause: causes.map(|(cause, &count)| (cause.name(), count)).collect(),
             unserved: ledger.unserved,
             reads: ledger.reads,
+            failed_reads: ledger.failed_reads,
             stale_reads: ledger.stale_reads,
         }
     }

@@ -61,7 +61,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
     let world = &outcome.world;
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
-    let writes = Writes::of(outcome, &summary);
+    let writes = Writes::of(world, &summary.account);
     let experience = Experience::of(world);
     let run =
         RunReport { scenario, outcome, world, arguments, summary, ending, writes, experience };
@@ -83,7 +83,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
 pub(super) fn verdict(outcome: &Outcome) -> String {
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
-    join_verdict(&outcome.world, &ending, &summary, &Writes::of(outcome, &summary))
+    join_verdict(&outcome.world, &ending, &summary, &Writes::of(&outcome.world, &summary.account))
 }
 
 fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writes) -> String {
@@ -148,9 +148,10 @@ impl RunReport<'_> {
 
     /// The story describes a single outage, unless it would seem to come from a failover.
     fn needs_table_of_outages(&self) -> bool {
-        let Summary { availability, failovers, .. } = &self.summary;
+        let Summary { account, failovers, .. } = &self.summary;
+        let outages = account.availability.outages.len();
         let is_unrelated = !failovers.is_empty() && failovers.iter().all(|it| it.outage.is_none());
-        availability.outages.len() > 1 || (availability.outages.len() == 1 && is_unrelated)
+        outages > 1 || (outages == 1 && is_unrelated)
     }
 
     fn full_report(&self) -> Report {
@@ -232,7 +233,8 @@ impl RunReport<'_> {
         if let Some(failure) = failure {
             report.answer(Tone::Bad, failure);
         }
-        let has_losses = self.writes.has_losses() || !self.summary.lost_data.is_empty();
+        let has_losses =
+            self.writes.has_losses() || !self.summary.account.writes.lost_data.is_empty();
         let mixed = MixedCluster::of_run(self.world);
         let known_failures = mixed.known_failures();
         let tone =
@@ -277,13 +279,12 @@ impl RunReport<'_> {
     }
 
     fn is_calm(&self) -> bool {
-        let Summary { unformed, failovers, attempts, lost, remarks, availability, .. } =
-            &self.summary;
+        let Summary { unformed, failovers, attempts, lost, remarks, account, .. } = &self.summary;
         unformed.is_none()
             && failovers.is_empty()
             && attempts.is_empty()
             && lost.is_empty()
-            && availability.outages.is_empty()
+            && account.availability.outages.is_empty()
             && remarks.is_empty()
     }
 

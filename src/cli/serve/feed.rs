@@ -91,7 +91,7 @@ impl RecoveryFeed {
         let summary = explain::summary::Summary::of(w);
         // Failovers come first, because the line of one also covers its outage.
         let mut moments = self.new_failovers(w, &summary.failovers);
-        moments.extend(self.new_outages(w, &summary.availability));
+        moments.extend(self.new_outages(w, &summary.account.availability));
         moments
     }
 

@@ -38,7 +38,7 @@ pub use happening::{Happening, Pattern};
 pub use instead::untrue;
 pub use invariant::{Invariant, InvariantResult, InvariantStatus, Monitor};
 pub use judge::judge_in;
-pub use ledger::{Book, Cause, Ledger, ledger};
+pub use ledger::{Book, Cause, Ledger, Writes, ledger};
 pub use mishap::first_rejection;
 pub use nodes::{last_reply, role_of, running_nodes};
 pub use onlooker::Onlooker;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    Downtime, Monitor, Onlooker, Outcome, Script, Verdict, Wording, judge_in, mishap, routines,
-    service, unreached,
+    Book, Downtime, Monitor, Onlooker, Outcome, Script, Verdict, Wording, judge_in, mishap,
+    routines, service, unreached,
 };
 use crate::base::{Dur, Lang, SimTime};
 use crate::trace::Level;
@@ -65,6 +65,11 @@ impl Run {
         let mut monitor = Monitor::default();
         monitor.onlooker = onlooker;
         Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
+    }
+
+    /// Returns the book that has watched the run so far.
+    pub fn book(&self) -> &Book {
+        &self.monitor.book
     }
 
     /// Returns whether the onlooker has stopped the run. It then advances no further.

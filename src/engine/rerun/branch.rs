@@ -2,7 +2,7 @@
 
 use crate::base::SimTime;
 use crate::check::recovery::RunLength;
-use crate::check::{Book, Run, Script};
+use crate::check::{Book, Run, Script, Writes};
 use crate::world::World;
 
 /// A copy of a world, with the ledger of its writes.
@@ -32,7 +32,7 @@ impl Branch {
         if original.plan.clients.is_empty() {
             return None;
         }
-        let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
+        let lost = |w: &World, book: &Book| Writes::of(w, book).lost_by_clients();
         let before = lost(original, book?);
         let after = lost(&self.world, self.book.as_ref()?);
         let rescued = before.count_not_in(&after, &self.world);

@@ -1,9 +1,9 @@
-//! What a run has cost, from the account of the service and the ledger of writes.
+//! What a run has cost, in the amounts by which reruns are compared.
 
 use super::{BlindSpot, Evidence};
 use crate::base::{Dur, Histogram};
 use crate::check::recovery::{RunLength, are_writes_unconfirmed};
-use crate::check::{Book, ledger};
+use crate::check::{Writes, ledger};
 use crate::service::syncs::Syncs;
 use crate::service::{Availability, Service};
 use crate::world::World;
@@ -82,7 +82,7 @@ pub struct Harm {
 
 impl Harm {
     /// Returns the harm of a run that has ended. Its trace must be at `Level::Notice` or above.
-    pub fn of(w: &World, book: &Book, length: RunLength) -> Harm {
+    pub fn of(w: &World, writes: &Writes, length: RunLength) -> Harm {
         let availability = Availability::of(w);
         let service = Service::of(w);
         let is_down = availability.open_outage().is_some();
@@ -91,14 +91,13 @@ impl Harm {
         let slots =
             if is_down { service.unserved.len().into() } else { mean_slots_down(&availability) };
         let is_endless = is_down || are_writes_unconfirmed(w);
-        let lost_keys = book.lost_data(w).iter().map(|lost| lost.keys).sum();
-        let writes = ledger(w, book, None);
+        let lost_keys = writes.lost_keys();
         let amounts = HarmKind::ALL.map(|kind| match kind {
             HarmKind::NoRecovery => {
                 Amount { value: 0, is_open: is_endless, is_notable: is_endless }
             }
             HarmKind::LostData => Amount { is_notable: lost_keys > 0, ..Amount::plain(lost_keys) },
-            HarmKind::LostWrites => lost_writes(writes.lost, &service, length),
+            HarmKind::LostWrites => lost_writes(writes.lost(), &service, length),
             HarmKind::Downtime => {
                 Amount { value: downtime.0, is_open: is_down, is_notable: is_long }
             }
@@ -108,7 +107,7 @@ impl Harm {
             HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
             HarmKind::Latency => Amount::plain(median_latency(w).0),
         });
-        Harm { amounts, has_writer: writes.sent > 0 }
+        Harm { amounts, has_writer: writes.is_measured() }
     }
 
     /// Returns how much of a harm was seen. Zero does not say that it was looked for.

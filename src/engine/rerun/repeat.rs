@@ -7,7 +7,7 @@ use super::budget::Spent;
 use super::{Budget, Harm, SlicedRun};
 use crate::base::Dur;
 use crate::check::recovery::{Recovery, RunLength, patience, recovery};
-use crate::check::{Outcome, Script, ledger};
+use crate::check::{Outcome, Script, Writes};
 use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 use crate::world::journal::FaultKind;
@@ -77,10 +77,15 @@ impl Rerun {
             _ => false,
         };
         let errors = w.trace.events.iter().filter(is_error).count();
-        let longest_gap = longest_gap(w);
-        let named = |(host, gap): (_, Option<Dur>)| Some((w.names.host_name(host).into(), gap?));
-        let gaps = ledger::longest_gaps(w).filter_map(named).collect();
-        Rerun { harm: Harm::of(w, &outcome.book, length), longest_gap, gaps, faults, errors }
+        let writes = Writes::of(w, &outcome.book);
+        let longest_gap = longest_gap(w, &writes);
+        let mut gaps = BTreeMap::new();
+        for client in &writes.clients {
+            gaps.extend(
+                client.gap_length().map(|gap| (w.names.host_name(client.host).into(), gap)),
+            );
+        }
+        Rerun { harm: Harm::of(w, &writes, length), longest_gap, gaps, faults, errors }
     }
 
     /// Returns whether this run has met the faults that `original` met with `plan`. A change may
@@ -101,9 +106,10 @@ impl Rerun {
 }
 
 /// A client that is tied to one node only counts if there is no other, because it cannot recover.
-fn longest_gap(w: &World) -> Option<Dur> {
+fn longest_gap(w: &World, writes: &Writes) -> Option<Dur> {
     let follows_master = |host| w.client(host).is_none_or(|client| client.app().is_some());
-    let gaps = ledger::longest_gaps(w).filter_map(|(host, gap)| Some((follows_master(host), gap?)));
+    let gaps =
+        writes.clients.iter().filter_map(|it| Some((follows_master(it.host), it.gap_length()?)));
     gaps.max().map(|(_, gap)| gap)
 }
 

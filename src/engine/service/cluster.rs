@@ -84,7 +84,13 @@ impl ClusterState {
             for (&master, owner) in &self.owners {
                 if let Some(slot) = first_common_slot(&owner.slots, &unserved) {
                     let reason = reason(w, nodes, master, slot, places.can_reach(place, master));
-                    service.add_cause(Cause { reason, master }, &place.clients);
+                    let cause = match busy_target(nodes, master, slot) {
+                        Some(target) if reason == Reason::BrokenMigration => {
+                            Cause { reason: Reason::Busy, master: target }
+                        }
+                        _ => Cause { reason, master },
+                    };
+                    service.add_cause(cause, &place.clients);
                 }
             }
         }
@@ -161,6 +167,13 @@ fn reason(w: &World, nodes: &Nodes, master: HostId, slot: u16, is_reachable: boo
     } else {
         nodes.hindrance(master).unwrap_or(Reason::BrokenMigration)
     }
+}
+
+/// Returns the node that would take the new keys of a migrating slot if it were not busy.
+fn busy_target(nodes: &Nodes, source: HostId, slot: u16) -> Option<HostId> {
+    let migrating = &nodes.master(source)?.open_slots.as_ref()?.migrating;
+    let &(_, target) = migrating.iter().find(|&&(open, _)| open == slot)?;
+    target.filter(|&it| nodes.silence(it) == Some(Reason::Busy) && is_importing(nodes, it, slot))
 }
 
 fn claims(w: &World, nodes: &Nodes, node: HostId, slot: u16) -> bool {

@@ -1,58 +1,69 @@
-//! Clients that went without writes for much longer than the servers were down.
+//! The gaps of clients, and those that were much longer than the servers were down.
 
 use super::{Availability, Span};
 use crate::base::{Dur, NodeTime, SimTime};
-use crate::redis::tools::clients::history::{Setback, Struggle};
+use crate::redis::tools::clients::history::{Gap, LONG_STRUGGLE, Setback};
 use crate::trace::HostId;
 use crate::world::World;
-
-/// A client counts as stuck if its own part of a gap is at least this long, and either goes on
-/// or is at least half as long as the servers' part.
-const MIN_OWN_PART: Dur = Dur::secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StuckClient {
     pub client: HostId,
-    /// For how long its writes to a shard kept failing or waiting. A client that is only idle is
-    /// not stuck.
+    /// The gap in which it was stuck.
     pub span: Span,
-    /// The part of `span` in which the servers accepted writes.
+    /// The part of the gap in which its writes kept failing or waiting, although the servers
+    /// accepted writes. A client that is only idle is not stuck.
     pub own_part: Dur,
     pub setback: Setback,
 }
 
 impl Availability {
-    /// Returns the clients that were stuck, the worst first. Clients that are tied to one node by
-    /// the scenario are left out.
+    /// Returns the clients that were stuck, each with its worst gap, and the worst client first.
+    /// Clients that are tied to one node by the scenario are left out.
     pub fn stuck_clients(&self, w: &World) -> Vec<StuckClient> {
-        let mut stuck = Vec::from_iter(w.hosts.ids().filter_map(|host| self.stuck_client(w, host)));
+        let mut stuck = Vec::new();
+        for client in w.hosts.ids().filter(|&host| w.hosts[host].is_active()) {
+            let gaps = w.notable_gaps(client).into_iter();
+            let own = gaps.filter_map(|gap| self.stuck_in(w, client, gap));
+            stuck.extend(own.max_by_key(|it| (!it.span.is_over, it.span.length())));
+        }
         stuck.sort_by_key(|client| std::cmp::Reverse(client.own_part));
         stuck
     }
 
-    fn stuck_client(&self, w: &World, client: HostId) -> Option<StuckClient> {
-        let now = w.hosts[client].clock.read(w.now());
-        let struggle = struggle_of(w, client, now)?;
-        let true_time = |at: NodeTime| SimTime(w.now().0.saturating_sub(now.since(at).0));
-        let from = true_time(struggle.from);
-        let to = true_time(struggle.to);
+    /// The client's own part must be long, and either go on or be at least half of the servers'.
+    fn stuck_in(&self, w: &World, client: HostId, gap: Gap) -> Option<StuckClient> {
+        let struggle = gap.struggle?;
+        let from = w.true_time(client, struggle.from);
+        let to = w.true_time(client, struggle.to);
         let mut servers_part = Dur::ZERO;
         for span in self.outages.iter().filter_map(|outage| outage.clients.get(&client)) {
             servers_part += span.overlap(from, to);
         }
-        let span = Span { from, to, is_over: struggle.is_over };
-        let own_part = span.length().saturating_sub(servers_part);
-        let is_stuck = own_part >= MIN_OWN_PART && (own_part * 2 >= servers_part || !span.is_over);
+        let own_part = to.since(from).saturating_sub(servers_part);
+        let is_stuck = own_part >= LONG_STRUGGLE && (own_part * 2 >= servers_part || !gap.is_over);
+        let span = w.span_of(client, gap);
         is_stuck.then_some(StuckClient { client, span, own_part, setback: struggle.setback })
     }
 }
 
-fn struggle_of(w: &World, client: HostId, now: NodeTime) -> Option<Struggle> {
-    if !w.hosts[client].is_active() {
-        return None;
+impl World {
+    /// Returns the longest gap of a client, and those in which it may have been stuck.
+    pub(crate) fn notable_gaps(&self, client: HostId) -> Vec<Gap> {
+        let now = self.hosts[client].clock.read(self.now());
+        match self.sentinel_client(client) {
+            Some(writer) => writer.notable_gaps(now),
+            None => self.client(client).map_or(Vec::new(), |client| client.notable_gaps(now)),
+        }
     }
-    match w.sentinel_client(client) {
-        Some(writer) => writer.longest_struggle(now),
-        None => w.client(client)?.app()?.longest_struggle(now),
+
+    pub(crate) fn span_of(&self, client: HostId, gap: Gap) -> Span {
+        let from = self.true_time(client, gap.from);
+        Span { from, to: self.true_time(client, gap.to), is_over: gap.is_over }
+    }
+
+    fn true_time(&self, host: HostId, at: NodeTime) -> SimTime {
+        let age = self.hosts[host].clock.read(self.now()).since(at);
+        SimTime(self.now().0.saturating_sub(age.0))
     }
 }

@@ -52,6 +52,7 @@ impl World {
             mishaps: Vec::new(),
             rejections: Vec::new(),
             stances: Default::default(),
+            shards: Default::default(),
             journal: Default::default(),
             readings: Default::default(),
             tap: None,

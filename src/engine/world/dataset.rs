@@ -2,11 +2,13 @@
 
 use super::World;
 use super::plan::Action;
+use super::plan::ClientPlan;
 use super::plan::Plan;
 use crate::base::Id as _;
 use crate::params::Config;
 use crate::redis::data::keyspace::Databases;
 use crate::redis::server::command::{self, CommandFlags};
+use crate::redis::tools::clients::ClientSpec;
 use crate::redis::{ReplId, StoredData};
 use crate::trace::HostId;
 
@@ -72,8 +74,13 @@ impl World {
 
     /// Keeps the data of a master whose process ends, so that its successor can be compared.
     pub(super) fn keep_last_data(&mut self, host: HostId) {
+        let lists_writes = |client: &ClientPlan| {
+            matches!(client.spec, ClientSpec::Writer { .. } | ClientSpec::Sentinel(_))
+        };
         if let Some(server) = self.server(host).filter(|it| it.is_master() && !it.loading)
-            && self.plan.writing_commands().next().is_some()
+            && self.hosts[host].real.is_none()
+            && (self.plan.writing_commands().next().is_some()
+                || self.plan.clients.iter().any(lists_writes))
         {
             self.last_data.insert(host, server.db.snapshot());
         }

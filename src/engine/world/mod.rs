@@ -140,10 +140,11 @@ pub struct World {
     /// What has ended real processes against the plan.
     pub mishaps: Vec<real::Mishap>,
     pub stances: probe::stances::Stances,
+    shards: probe::shards::Shards,
     pub journal: journal::Journal,
     readings: readings::Readings,
     pub(crate) rejections: Vec<rejections::Rejection>,
-    /// What each master had in memory when its process last ended, if steps write keys.
+    /// What each master had in memory when its process last ended, if the ledger needs that.
     last_data: BTreeMap<HostId, Databases>,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,

@@ -93,6 +93,7 @@ impl World {
                 cx.cause = self.net.flight(flight).cause;
                 self.net.note_read(conn, host, now);
                 let message = self.net.take_message(flight);
+                self.net.note_if_late(conn, &message);
                 program.handle(&mut cx, Input::Message { conn, tag, message });
             }
             First::Input(input, cause) => {
@@ -416,9 +417,9 @@ pub(super) fn note_read(
     host: HostId,
     now: SimTime,
 ) {
-    if let Input::Message { conn, .. } = *input
-        && net.note_read(conn, host, now)
-    {
+    let &Input::Message { conn, ref message, .. } = input else { return };
+    net.note_if_late(conn, message);
+    if net.note_read(conn, host, now) {
         let c = net.conn(conn);
         queue.push(c.acked_at(), Ev::Flush { conn, generation: c.generation });
     }

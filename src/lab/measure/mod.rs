@@ -6,15 +6,15 @@ mod protection;
 use std::collections::BTreeMap;
 
 use super::metric::{self, Metric, Unsettled};
+use crate::analysis::account::Account;
 use crate::analysis::explain::experience::{Experience, overload};
 use crate::analysis::explain::summary::Summary;
 pub use crate::support::metrics::{Metrics, round1};
 use engine::base::Dur;
+use engine::check::ledger::ClientWrites;
 use engine::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
-use engine::check::{self, ledger};
-use engine::service::syncs::SyncCause;
-use engine::service::{Availability, Service};
-use engine::trace::HostId;
+use engine::check::{self, Writes, ledger};
+use engine::service::{Span, syncs::SyncCause};
 use engine::world::World;
 use engine::world::plan::Plan;
 pub use failovers::moments;
@@ -27,24 +27,23 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let state = recovery(w);
     let mut metrics = Metrics::new();
     metrics.insert(Metric::Recovered.name(), Some(f64::from(state == Recovery::Complete)));
-    let (failovers, availability) = if w.plan.has_sentinels() {
-        (add_sentinel_failovers(&mut metrics, w, state), Availability::of(w))
+    let account = Account::of_run(outcome);
+    let failovers = if w.plan.has_sentinels() {
+        add_sentinel_failovers(&mut metrics, w, state)
     } else if w.is_cluster() {
-        let availability = Availability::of(w);
-        (add_cluster_failovers(&mut metrics, w, state, &availability), availability)
+        add_cluster_failovers(&mut metrics, w, state, &account.availability)
     } else {
         // Only commands promote a replica here.
-        let summary = Summary::of(w);
-        (FailoverCounts { won: summary.failovers.len(), failed: 0 }, summary.availability)
+        FailoverCounts { won: Summary::of(w).failovers.len(), failed: 0 }
     };
-    add_service_metrics(&mut metrics, w, state, &availability);
+    add_service_metrics(&mut metrics, w, state, &account);
     add_count(&mut metrics, Metric::Failovers, failovers.won as u64);
     add_count(&mut metrics, Metric::FailedFailovers, failovers.failed as u64);
-    add_write_metrics(&mut metrics, outcome);
-    add_data_metrics(&mut metrics, outcome);
+    add_write_metrics(&mut metrics, &account.writes);
+    add_data_metrics(&mut metrics, w, &account.writes);
     add_count(&mut metrics, Metric::Events, w.dispatched());
     add_bus_metrics(&mut metrics, w);
-    add_client_metrics(&mut metrics, outcome);
+    add_client_metrics(&mut metrics, w, &account.writes);
     if w.formed_at.is_some() {
         let experience = Experience::of(w);
         add_request_metrics(&mut metrics, &experience);
@@ -57,28 +56,28 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     metrics
 }
 
-fn add_write_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
-    let writes = check::ledger(&outcome.world, &outcome.book, None);
-    if writes.sent == 0 {
-        return;
+fn add_write_metrics(metrics: &mut Metrics, writes: &Writes) {
+    if writes.is_measured() {
+        add_count(metrics, Metric::Lost, writes.lost());
     }
-    add_count(metrics, Metric::WritesSent, writes.sent);
-    add_count(metrics, Metric::WritesAcked, writes.acked);
-    add_count(metrics, Metric::WritesKept, writes.kept);
-    add_count(metrics, Metric::Lost, writes.lost);
-    add_count(metrics, Metric::WritesRefused, writes.refused);
-    add_count(metrics, Metric::WritesUnknown, writes.unknown);
-    add_count(metrics, Metric::StaleReads, writes.stale_reads);
-    for (cause, count) in &writes.lost_by_cause {
-        add_count(metrics, Metric::LostBy(cause.name().into()), *count);
+    for (cause, count) in writes.lost_by_cause() {
+        add_count(metrics, Metric::LostBy(cause.name().into()), count);
+    }
+    let total = writes.total();
+    if total.sent > 0 {
+        add_count(metrics, Metric::WritesSent, total.sent);
+        add_count(metrics, Metric::WritesAcked, total.acked);
+        add_count(metrics, Metric::WritesKept, total.kept);
+        add_count(metrics, Metric::WritesRefused, total.refused);
+        add_count(metrics, Metric::WritesUnknown, total.unknown);
+        add_count(metrics, Metric::StaleReads, total.stale_reads);
     }
 }
 
-fn add_data_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
-    if ledger::watches_data(&outcome.world.plan) {
-        let losses = outcome.book.lost_data(&outcome.world);
-        let wiped = losses.iter().filter(|lost| lost.is_wiped).count();
-        add_count(metrics, Metric::KeysLost, losses.iter().map(|lost| lost.keys).sum());
+fn add_data_metrics(metrics: &mut Metrics, w: &World, writes: &Writes) {
+    if ledger::watches_data(&w.plan) {
+        let wiped = writes.lost_data.iter().filter(|lost| lost.is_wiped).count();
+        add_count(metrics, Metric::KeysLost, writes.lost_keys());
         add_count(metrics, Metric::MastersWiped, wiped as u64);
     }
 }
@@ -107,13 +106,9 @@ fn add_check_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
     }
 }
 
-/// Adds the metrics that come from the account of the service.
-fn add_service_metrics(
-    metrics: &mut Metrics,
-    w: &World,
-    state: Recovery,
-    availability: &Availability,
-) {
+/// Adds the metrics of outages and of stuck clients.
+fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, account: &Account) {
+    let Account { availability, service, stuck, .. } = account;
     if w.formed_at.is_none() {
         metrics.extend(
             [Metric::Outage, Metric::Downtime, Metric::Outages, Metric::TwoMasters]
@@ -134,10 +129,9 @@ fn add_service_metrics(
     if is_served && are_writes_unconfirmed(w) {
         add_count(metrics, Metric::Unconfirmed, 1);
     }
-    if is_served && w.plan.has_sentinels() && Service::of(w).is_unannounced {
+    if is_served && w.plan.has_sentinels() && service.is_unannounced {
         add_count(metrics, Metric::NoNewClients, 1);
     }
-    let stuck = availability.stuck_clients(w);
     if stuck.is_empty() {
         return;
     }
@@ -220,28 +214,23 @@ pub(super) fn client_groups(plan: &Plan) -> BTreeMap<&str, Vec<&str>> {
 }
 
 /// Adds the lost writes and the longest gap of each client that writes.
-fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
-    let w = &outcome.world;
+fn add_client_metrics(metrics: &mut Metrics, w: &World, writes: &Writes) {
     let Some(formed) = w.formed_at else { return };
+    let whole_run = Span { from: formed, to: w.now(), is_over: false };
     for (group, names) in client_groups(&w.plan) {
-        let hosts: Vec<HostId> = names.iter().filter_map(|name| w.host(name)).collect();
-        let writes = ledger::ledger_of(w, &outcome.book, &|host| hosts.contains(&host));
-        if writes.sent == 0 {
+        let is_own = |client: &ClientWrites| names.contains(&w.names.host_name(client.host));
+        let ledger = writes.sum(is_own);
+        if ledger.sent == 0 {
             continue;
         }
-        metrics.insert(Metric::LostOf(group.into()).name(), Some(writes.lost as f64));
-        let longest_after = |wait: Dur| {
-            let gaps = ledger::longest_gaps_after(w, wait).filter(|(host, _)| hosts.contains(host));
-            gaps.map(|(_, gap)| gap.unwrap_or((w.now() + wait).since(formed))).max()
-        };
-        let gap = longest_after(Dur::ZERO);
-        // A gap that is not over would be longer a moment later.
-        let is_growing = longest_after(Dur::us(10)) != gap;
-        if is_growing || !metric::has_recovered(metrics) {
-            metrics.insert(Metric::GapOf(group.into()).name(), None);
-            metrics.insert(Metric::GapAtLeast(group.into()).name(), gap.map(ms));
-        } else {
-            metrics.insert(Metric::GapOf(group.into()).name(), gap.map(ms));
+        let own = writes.clients.iter().filter(|client| is_own(client));
+        let gaps = own.map(|client| client.longest_gap.unwrap_or(whole_run));
+        let gap = gaps.max_by_key(|gap| gap.length()).unwrap_or(whole_run);
+        add_count(metrics, Metric::LostOf(group.into()), ledger.lost);
+        let is_final = gap.is_over && metric::has_recovered(metrics);
+        metrics.insert(Metric::GapOf(group.into()).name(), is_final.then(|| ms(gap.length())));
+        if !is_final {
+            metrics.insert(Metric::GapAtLeast(group.into()).name(), Some(ms(gap.length())));
         }
     }
 }

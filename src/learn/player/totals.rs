@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::service_cache::ServiceCache;
 use crate::analysis::explain::{RunningPromotions, promotions_by_command, recap::Recap};
 use engine::base::{Dur, SimTime};
-use engine::check::ledger::{Loss, LossCourse, RequestCounts, WriterLoss};
-use engine::check::{Book, Cause};
+use engine::check::ledger::{Loss, LossCourse, WriterLoss};
+use engine::check::{Book, Cause, Writes};
 use engine::service::{Availability, Span};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::{World, time_travel::Timeline};
@@ -15,10 +15,7 @@ use engine::world::{World, time_travel::Timeline};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     pub at: SimTime,
-    /// The sum over all clients.
-    pub requests: RequestCounts,
-    /// The acknowledged writes of the scenario's commands, and of typed ones.
-    pub acked_commands: u64,
+    pub writes: Writes,
     /// In chronological order, like the next two.
     pub losses: Vec<LostWrites>,
     pub outages: Vec<Span>,
@@ -63,16 +60,15 @@ impl Totals {
     }
 
     pub fn acked(&self) -> u64 {
-        self.requests.acked + self.acked_commands
+        self.writes.acked()
     }
 
-    /// Returns the number of the clients' writes that were refused or got no reply.
     pub fn failed(&self) -> u64 {
-        self.requests.failed()
+        self.writes.failed_requests()
     }
 
     pub fn lost(&self) -> u64 {
-        self.losses.iter().map(|lost| lost.count).sum()
+        self.writes.lost()
     }
 
     pub fn lost_by(&self, cause: Cause) -> u64 {
@@ -167,18 +163,11 @@ impl CacheEntry {
         book: &Book,
         availability: &Availability,
     ) -> Arc<Totals> {
-        let mut requests = RequestCounts::default();
-        for client in 0..world.plan.clients.len() {
-            requests = requests + timeline.requests().sample_now(world, client).counts;
-        }
-        let commands = world.command_writes().iter().filter(|write| write.acked_at.is_some());
-        let acked_commands = commands.count() as u64;
-        let has_acks = requests.acked + acked_commands > 0;
+        let writes = Writes::of(world, book);
         Arc::new(Totals {
             at: world.now(),
-            requests,
-            acked_commands,
-            losses: if has_acks { losses(world, book) } else { Vec::new() },
+            losses: losses(world, &writes),
+            writes,
             outages: availability.outages.iter().map(|outage| outage.span).collect(),
             takeovers: self.takeovers(timeline, world, availability),
         })
@@ -234,9 +223,9 @@ fn is_new_master(event: &Event) -> bool {
     matches!(event.fact, Fact::MasterModeEnabled { .. })
 }
 
-fn losses(world: &World, book: &Book) -> Vec<LostWrites> {
+fn losses(world: &World, writes: &Writes) -> Vec<LostWrites> {
     let mut all: Vec<LostWrites> = Vec::new();
-    for part in book.closed_copy(world).writer_losses(world) {
+    for part in writes.losses.iter().cloned() {
         let at = time_of(world, part.loss);
         let cause = part.loss.cause;
         let replacement = replacement_of(part.loss);

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::slot::key_slot;
 use engine::base::{Bilingual, Dur, Lang, SimTime, text, tr};
 use engine::check::Book;
-use engine::check::ledger::{Cause, ledger};
+use engine::check::ledger::{Cause, Writes};
 use engine::check::recovery::RunLength;
 use engine::redis::data::keyspace::Object;
 use engine::redis::repl::LinkState;
@@ -112,7 +112,7 @@ impl EndedRun {
     }
 
     fn lost_writes(&self) -> BTreeMap<Cause, u64> {
-        ledger(&self.world, &self.book, None).lost_by_cause
+        Writes::of(&self.world, &self.book).lost_by_cause()
     }
 
     /// Returns for how many µs each reason has stopped writes. Masters that are down together count
@@ -136,7 +136,7 @@ impl EndedRun {
     }
 
     fn harm(&self) -> Harm {
-        Harm::of(&self.world, &self.book, RunLength::Fixed)
+        Harm::of(&self.world, &Writes::of(&self.world, &self.book), RunLength::Fixed)
     }
 }
 

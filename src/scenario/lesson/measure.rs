@@ -3,6 +3,7 @@
 use super::{Measure, TimeUnit};
 use crate::slot::key_slot;
 use engine::base::{Dur, SimTime};
+use engine::check::Writes;
 use engine::check::expect::{SlotsWanted, WriteCount};
 use engine::check::ledger::{self, Book};
 use engine::check::{Expect, Pattern, last_reply};
@@ -48,10 +49,8 @@ impl Measure {
                 Some(rounded(end.at.since(begin.at), *unit))
             }
             Measure::Gap(client) => {
-                let host = world.host(client)?;
-                let (_, client) = ledger::clients(world).find(|(id, _)| *id == host)?;
-                let now = world.hosts[host].clock.read(world.now());
-                Some(rounded(client.app()?.history.outages.longest(now), TimeUnit::Seconds))
+                let gap = Writes::of(world, book).of_client(world.host(client)?)?.gap_length()?;
+                Some(rounded(gap, TimeUnit::Seconds))
             }
             Measure::Writes { client, count } => {
                 let what = *WriteCount::ALL.get(*count)?;

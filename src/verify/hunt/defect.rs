@@ -7,7 +7,7 @@ use super::{catch_panic, run};
 use crate::scenario::Scenario;
 use crate::support::parallel::{par_filter_map, par_map};
 use engine::base::Dur;
-use engine::check::{Expect, Invariant, Outcome, ledger, ledger::longest_gaps};
+use engine::check::{Expect, Invariant, Outcome, Writes};
 use engine::redis::rules::{Rule, Rules, Version, all};
 
 /// The largest number of runs per version.
@@ -36,8 +36,8 @@ pub(crate) struct ClientImpact {
 
 impl ClientImpact {
     pub(crate) fn of(outcome: &Outcome) -> ClientImpact {
-        let gap = longest_gaps(&outcome.world).filter_map(|(_, gap)| gap).max().unwrap_or_default();
-        ClientImpact { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
+        let writes = Writes::of(&outcome.world, &outcome.book);
+        ClientImpact { lost: writes.lost(), gap: writes.longest_gap().unwrap_or_default() }
     }
 
     /// Returns the minimum cost at which another run counts as reproducing the defect. If the

@@ -383,12 +383,8 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
             do.kill = "n1"
             "#
         ));
-        let world = scenario.run(1, Level::Headline).world;
-        world
-            .hosts
-            .iter()
-            .find_map(|h| h.client()?.longest_gap(h.clock.read(world.now())))
-            .expect("a gap")
+        let run = scenario.run(1, Level::Headline);
+        engine::check::Writes::of(&run.world, &run.book).longest_gap().expect("a gap")
     };
     assert!(gap("go-redis") < Dur::secs(20));
     assert!(gap("go-redis-9.22") > Dur::secs(45));

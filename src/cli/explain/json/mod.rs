@@ -54,6 +54,7 @@ impl<'a> ExplanationJson<'a> {
     pub fn of(run: &'a ExplainedRun<'_>, found: &'a Investigation, blame: &Blame) -> Self {
         let ExplainedRun { scenario, world: w, ending, .. } = run;
         let rehearsed = found.rehearsed.as_ref();
+        let summary = ending.summary();
         let directory = &ending.directory;
         let deployment = if w.plan.has_sentinels() {
             DeploymentJson::Sentinel { sentinel: SentinelJson::of(w) }
@@ -64,9 +65,9 @@ impl<'a> ExplanationJson<'a> {
         ExplanationJson {
             scenario: &scenario.title,
             seed: scenario.seed,
-            service: ServiceJson::of(w, blame),
+            service: ServiceJson::of(w, &summary.account, blame),
             verdict: ending.json(),
-            losses: LossJson::all(w, &ending.summary(), blame),
+            losses: LossJson::all(w, &summary, blame),
             reruns: found.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,

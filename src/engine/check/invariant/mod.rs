@@ -85,7 +85,8 @@ pub struct Monitor {
 impl Monitor {
     /// Processes any events recorded since the last call. Usually there are none.
     pub fn watch(&mut self, w: &World) {
-        if self.events_seen != w.trace.events.len() {
+        let has_late_writes = self.needs_book == Some(true) && self.book.has_late_writes(w);
+        if self.events_seen != w.trace.events.len() || has_late_writes {
             self.process_new_events(w);
         }
     }

@@ -6,6 +6,7 @@
 //! has, and all later ones are lost. Between checks, a write is safe if the owner of its slot
 //! acknowledged it.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -16,8 +17,8 @@ use super::record::{AckedWrites, WriteRange, WriteRecord};
 use super::takeovers::Takeovers;
 use super::values::{copies, newest_replica, version_on, write_number};
 use super::{Cause, clients};
-use crate::redis::tools::clients::App;
 use crate::redis::tools::clients::history::{History, Register};
+use crate::redis::tools::clients::{App, Client};
 use crate::trace::{Fact, HostId, Level};
 use crate::world::World;
 
@@ -25,6 +26,7 @@ use crate::world::World;
 #[derive(Clone, Debug, Default)]
 pub struct Book {
     events_seen: usize,
+    late_writes_seen: usize,
     pub(super) owners: Owners,
     /// Whether the deployment was already formed at the previous call of [`Book::watch`].
     has_begun: bool,
@@ -72,7 +74,7 @@ struct News {
 impl Book {
     /// Processes the events since the last call.
     pub fn watch(&mut self, w: &World) {
-        if self.events_seen >= w.trace.events.len() {
+        if self.events_seen >= w.trace.events.len() && !self.has_late_writes(w) {
             return;
         }
         let news = self.read_events(w);
@@ -87,6 +89,7 @@ impl Book {
         } else if !moves.is_empty() {
             self.apply_moves(w, &moves);
         }
+        self.verify_late_writes(w);
         // Writes are settled before `fix` closes a slot, and again before the owner has to have
         // all keys.
         let has_fixed = news.tools_ended.iter().any(|host| self.fixing.contains(host));
@@ -112,11 +115,29 @@ impl Book {
     /// Like [`Book::watch`], but finds the same in a run with debug facts as in one without them.
     pub(crate) fn watch_notices(&mut self, w: &World) {
         let news = w.trace.events.get(self.events_seen..).unwrap_or_default();
-        if news.iter().any(|event| event.fact.level() <= Level::Notice) {
+        if news.iter().any(|event| event.fact.level() <= Level::Notice) || self.has_late_writes(w) {
             self.watch(w);
         } else {
             self.events_seen = w.trace.events.len();
         }
+    }
+
+    /// Returns whether servers have read writes that their clients had given up. No event tells.
+    pub(in crate::check) fn has_late_writes(&self, w: &World) -> bool {
+        self.late_writes_seen < w.net.late_writes.len()
+    }
+
+    /// Looks at the keys of late writes now, before their next write hides what they have replaced.
+    fn verify_late_writes(&mut self, w: &World) {
+        for (host, key) in &w.net.late_writes[self.late_writes_seen..] {
+            let Some(app) = w.client(*host).and_then(Client::app) else { continue };
+            let Some(key) = app.number_of_key(key) else { continue };
+            let mut record = self.records.remove(host).unwrap_or_default();
+            record.read_history(w, app);
+            self.verify_key(w, &mut record, app, key, Cause::Overtaken);
+            self.records.insert(*host, record);
+        }
+        self.late_writes_seen = w.net.late_writes.len();
     }
 
     /// Returns the approximate size of a copy in bytes.
@@ -129,7 +150,7 @@ impl Book {
     fn read_events(&mut self, w: &World) -> News {
         let events = &w.trace.events;
         let mut news = News::default();
-        for e in &events[self.events_seen..] {
+        for e in events.get(self.events_seen..).unwrap_or_default() {
             self.takeovers.watch(w, e);
             match &e.fact {
                 Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
@@ -153,15 +174,12 @@ impl Book {
         }
     }
 
-    /// Returns whether `close` has been called and nothing has happened in the world since.
-    pub(super) fn is_closed(&self, w: &World) -> bool {
-        self.closed_at == Some(EventCounts::of(w))
-    }
-
-    /// Returns a copy in which all writes so far are settled, for several counts of one moment.
-    pub fn closed_copy(&self, w: &World) -> Book {
-        let mut book = self.clone();
-        book.close(w);
+    /// Returns the book with all writes so far settled.
+    pub(super) fn closed(&self, w: &World) -> Cow<'_, Book> {
+        let mut book = Cow::Borrowed(self);
+        if self.closed_at != Some(EventCounts::of(w)) {
+            book.to_mut().close(w);
+        }
         book
     }
 
@@ -234,7 +252,7 @@ impl Book {
         let new = change.to.host;
         self.settle(w, record, history, key, change.from, Some(new));
         record.recover(history, key, || version_on(w, new, app, key));
-        record.restore(history, key, |loss| loss.is_still_on(w, new));
+        record.restore(key, |loss| loss.is_still_on(w, new));
         record.keys.entry(key).owner_changes += 1;
         let newest = self.last_write_on_owner(w, change.to, app, key);
         let old = change.from.map(|from| from.host);

@@ -41,7 +41,7 @@ impl Book {
 
     /// Returns the lost writes of commands, by their index in [`World::command_writes`]. The book
     /// must be closed.
-    pub fn lost_commands(&self, w: &World) -> BTreeMap<usize, Loss> {
+    pub(super) fn lost_commands(&self, w: &World) -> BTreeMap<usize, Loss> {
         let mut lost = BTreeMap::new();
         for writes in by_key(w).into_values() {
             let loss_of = |command: &AckedCommand<'_>| {

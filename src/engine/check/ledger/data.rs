@@ -12,7 +12,7 @@ use crate::trace::HostId;
 use crate::world::{World, plan::Plan};
 
 /// Data that a master has lost, or lacked when it began to serve, and that has not come back.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LostData {
     pub master: HostId,
     pub at: SimTime,
@@ -107,7 +107,7 @@ impl Book {
     }
 
     /// Returns the losses in chronological order. A later owner may have brought data back.
-    pub fn lost_data(&self, w: &World) -> Vec<LostData> {
+    pub(super) fn lost_data(&self, w: &World) -> Vec<LostData> {
         let data_of = |slot| w.dataset(self.owners.owner_of(slot)?.host).data;
         let is_back = |it: &&KeyAndValue| {
             let data = data_of(key_slot(&it.key));

@@ -1,12 +1,11 @@
 //! The outcome of writes by clients that list each write. These are all clients but applications,
 //! which only number the writes to each key.
 
-use super::owners::Process;
 use super::values::{copies, has_key, has_member, is_member};
 use super::{Book, Cause, Loss, LossCourse, clients};
 use crate::base::{NodeTime, SimTime};
-use crate::redis::Addr;
 use crate::redis::tools::clients::{Client, ClientSpec, sentinel::SentinelClient};
+use crate::redis::{Addr, data::keyspace::Databases};
 use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::{World, host::Program};
@@ -31,7 +30,7 @@ struct WriteReceipt {
 
 impl Book {
     /// Returns the outcome of a writer's acknowledged write with index `i`.
-    pub(super) fn fate(&self, w: &World, host: HostId, client: &Client, i: usize) -> WriteFate {
+    fn fate(&self, w: &World, host: HostId, client: &Client, i: usize) -> WriteFate {
         let write = &client.writes[i];
         let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&client.spec, write.done)
         else {
@@ -44,7 +43,7 @@ impl Book {
             acked_at: at,
             acked_by: *node,
         };
-        let fate = self.fate_at_owner(w, &receipt, |owner| has_member(w, owner, key, i));
+        let fate = self.fate_at_owner(w, &receipt, |data| has_member(data, key, i));
         if matches!(fate, WriteFate::Unserved)
             && let Some(loss) = self.erasure(w, write.slot)
             && !copies(w, key.as_bytes()).any(|set| is_member(set, i))
@@ -55,7 +54,7 @@ impl Book {
     }
 
     /// Like [`Book::fate`], for a Sentinel client.
-    pub(super) fn fate_with_sentinels(
+    fn fate_with_sentinels(
         &self,
         w: &World,
         host: HostId,
@@ -67,45 +66,39 @@ impl Book {
         let slot = key_slot(key.as_bytes());
         let acked_by = client.addrs[addr_index];
         let receipt = WriteReceipt { client: host, index: i, slot, acked_at, acked_by };
-        self.fate_at_owner(w, &receipt, |owner| has_key(w, owner, &key))
+        self.fate_at_owner(w, &receipt, |data| has_key(data, &key))
     }
 
-    /// Judges a write by whether the owner of its slot runs and has it.
+    /// Judges a write by whether the owner of its slot has it, or had it when it stopped.
     fn fate_at_owner(
         &self,
         w: &World,
         receipt: &WriteReceipt,
-        has_write: impl Fn(Process) -> bool,
+        has_write: impl Fn(&Databases) -> bool,
     ) -> WriteFate {
-        match self.owners.owner_of(receipt.slot).filter(|owner| owner.is_running(w)) {
-            None => WriteFate::Unserved,
-            Some(owner) if has_write(owner) => WriteFate::Kept,
-            Some(_) => WriteFate::Lost(self.loss_of_write(w, receipt)),
+        let Some(owner) = self.owners.owner_of(receipt.slot) else { return WriteFate::Unserved };
+        if owner.is_running(w) {
+            if w.db(owner.host).is_some_and(has_write) {
+                return WriteFate::Kept;
+            }
+        } else if w.last_data(owner.host).is_none_or(has_write) {
+            return WriteFate::Unserved;
         }
+        WriteFate::Lost(self.loss_of_write(w, receipt))
     }
 
-    /// Visits the lost writes of the clients that list each write, with the client, the index and
-    /// the time of the acknowledgement.
-    pub(super) fn visit_single_losses(
-        &self,
-        w: &World,
-        mut visit: impl FnMut(HostId, usize, NodeTime, Loss),
-    ) {
+    /// Visits the acknowledged writes of the clients that list each write, with the client and the
+    /// index of the write.
+    pub(super) fn visit_fates(&self, w: &World, mut visit: impl FnMut(HostId, usize, WriteFate)) {
         for (host, client) in clients(w) {
             for index in client.acked() {
-                if let WriteFate::Lost(loss) = self.fate(w, host, client, index)
-                    && let Some((at, _)) = client.writes[index].done
-                {
-                    visit(host, index, at, loss);
-                }
+                visit(host, index, self.fate(w, host, client, index));
             }
         }
         for host in w.hosts.ids() {
             let Some(client) = w.sentinel_client(host) else { continue };
-            for (index, &(_, at, _)) in client.acks.iter().enumerate() {
-                if let WriteFate::Lost(loss) = self.fate_with_sentinels(w, host, client, index) {
-                    visit(host, index, at, loss);
-                }
+            for index in 0..client.acks.len() {
+                visit(host, index, self.fate_with_sentinels(w, host, client, index));
             }
         }
     }
@@ -129,20 +122,20 @@ impl Book {
     /// Returns for each write whether the owner of its slot has it. `None` unless the program is a
     /// client that lists each write.
     fn writes_on_owners(&self, w: &World, program: &Program) -> Option<Vec<bool>> {
+        let data_of = |slot| w.db(self.owners.owner_of(slot)?.host);
         let mut present = Vec::new();
         match program {
             Program::Client(client) => {
                 let ClientSpec::Writer { key, .. } = &client.spec else { return None };
                 for (i, write) in client.writes.iter().enumerate() {
-                    let owner = self.owners.owner_of(write.slot);
-                    present.push(owner.is_some_and(|owner| has_member(w, owner, key, i)));
+                    present.push(data_of(write.slot).is_some_and(|data| has_member(data, key, i)));
                 }
             }
             Program::SentinelClient(client) => {
                 for (n, ..) in &client.acks {
                     let key = format!("{}:{n}", client.spec.prefix);
-                    let owner = self.owners.owner_of(key_slot(key.as_bytes()));
-                    present.push(owner.is_some_and(|owner| has_key(w, owner, &key)));
+                    let data = data_of(key_slot(key.as_bytes()));
+                    present.push(data.is_some_and(|data| has_key(data, &key)));
                 }
             }
             _ => return None,

@@ -7,8 +7,8 @@
 //! replica that still has it is promoted.
 //!
 //! [`Book`] watches a run for such events. Most clients number their writes to a key, so it
-//! compares two numbers instead of storing every write. Start with [`Cause`], then `loss` and
-//! `book`.
+//! compares two numbers instead of storing every write. [`Writes`] has the result. Start with
+//! that, then read [`Cause`], `loss` and `book`.
 
 mod book;
 mod cause;
@@ -24,15 +24,14 @@ mod takeovers;
 mod tally;
 mod values;
 mod write_set;
+mod writes;
 
-use std::{borrow::Cow, collections::BTreeMap};
+use std::collections::BTreeMap;
 
 use super::expect::WriteCount;
-use crate::base::Dur;
 use crate::redis::tools::clients::Client;
 use crate::trace::HostId;
 use crate::world::{World, host::Program};
-use listed::WriteFate;
 
 pub use book::Book;
 pub use cause::Cause;
@@ -41,8 +40,9 @@ pub use loss::{Loss, LossCourse};
 pub use requests::{ClientSample, ClientState, RequestCounts, RequestHistory, SUCCESS_PERIOD};
 pub use tally::{LossGroup, WriterLoss};
 pub use write_set::{WriteSet, unreplicated};
+pub use writes::{ClientWrites, Writes};
 
-/// Counts of writes. `sent` is the sum of `acked`, `refused`, `unknown` and the writes in flight.
+/// Counts of requests. `sent` is the sum of `acked`, `refused`, `unknown` and `waiting`.
 /// `acked` is the sum of `kept`, `lost` and `unserved`.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Ledger {
@@ -54,6 +54,10 @@ pub struct Ledger {
     pub refused: u64,
     /// Never answered, so possibly executed.
     pub unknown: u64,
+    /// Still in flight.
+    pub waiting: u64,
+    /// Reads and writes that were never sent, because too many were in flight.
+    pub dropped: u64,
     /// Acknowledged, and present on the node that now serves the slot.
     pub kept: u64,
     /// Acknowledged but gone.
@@ -65,6 +69,7 @@ pub struct Ledger {
     pub unserved: u64,
     /// Successful reads.
     pub reads: u64,
+    pub failed_reads: u64,
     /// Reads that returned an old value, although a newer one had been acknowledged before the read
     /// started.
     pub stale_reads: u64,
@@ -83,27 +88,31 @@ impl Ledger {
         }
     }
 
-    fn add(&mut self, sent: u64, counts: RequestCounts) {
-        self.sent += sent;
-        self.acked += counts.acked;
-        self.refused += counts.refused;
-        self.unknown += counts.unknown;
-        self.reads += counts.reads;
-        self.stale_reads += counts.stale_reads;
+    /// Returns the number of requests that have ended without success. A lost write is not among
+    /// them, because its client got an OK.
+    pub fn failed(&self) -> u64 {
+        self.refused + self.unknown + self.dropped + self.failed_reads
     }
 
-    fn add_fate(&mut self, fate: WriteFate) {
-        match fate {
-            WriteFate::Kept => {}
-            WriteFate::Unserved => self.unserved += 1,
-            WriteFate::Lost(loss) => self.add_lost(loss.cause, 1),
-        }
+    pub fn succeeded(&self) -> u64 {
+        self.acked + self.reads
     }
 
-    fn add_lost(&mut self, cause: Cause, n: u64) {
-        if n > 0 {
-            self.lost += n;
-            *self.lost_by_cause.entry(cause).or_default() += n;
+    fn add(&mut self, other: &Ledger) {
+        self.sent += other.sent;
+        self.acked += other.acked;
+        self.refused += other.refused;
+        self.unknown += other.unknown;
+        self.waiting += other.waiting;
+        self.dropped += other.dropped;
+        self.kept += other.kept;
+        self.lost += other.lost;
+        self.unserved += other.unserved;
+        self.reads += other.reads;
+        self.failed_reads += other.failed_reads;
+        self.stale_reads += other.stale_reads;
+        for (&cause, count) in &other.lost_by_cause {
+            *self.lost_by_cause.entry(cause).or_default() += count;
         }
     }
 }
@@ -111,35 +120,8 @@ impl Ledger {
 /// Returns the ledger of a client or of a group of clients, or of all clients if `client` is
 /// `None`. [`Book::watch`] must have been called throughout the run.
 pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
-    ledger_of(w, book, &|host| {
-        client.is_none_or(|name| has_name_or_group(w.names.host_name(host), name))
-    })
-}
-
-/// Returns the ledger of the one client that has this name, or of all clients.
-pub fn ledger_of_client(w: &World, book: &Book, client: Option<&str>) -> Ledger {
-    ledger_of(w, book, &|host| client.is_none_or(|name| w.names.host_name(host) == name))
-}
-
-/// Returns the ledger of the clients on some hosts.
-pub fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> bool) -> Ledger {
-    let mut out = Ledger::default();
-    let mut book = Cow::Borrowed(book);
-    if !book.is_closed(w) {
-        book.to_mut().close(w);
-    }
-    for (host, client) in clients(w).filter(|(host, _)| is_meant(*host)) {
-        book.count(w, host, client, &mut out);
-    }
-    for host in w.hosts.ids() {
-        if let Some(client) = w.sentinel_client(host)
-            && is_meant(host)
-        {
-            book.count_sentinel_client(w, host, client, &mut out);
-        }
-    }
-    out.kept = out.acked.saturating_sub(out.lost + out.unserved);
-    out
+    Writes::of(w, book)
+        .sum(|it| client.is_none_or(|name| has_name_or_group(w.names.host_name(it.host), name)))
 }
 
 /// Returns whether the client has this name or belongs to the group with this name, as `app-3`
@@ -159,23 +141,5 @@ pub fn clients(w: &World) -> impl Iterator<Item = (HostId, &Client)> {
     w.hosts.enumerate().filter_map(|(host, h)| match &h.program {
         Some(Program::Client(c)) => Some((host, &**c)),
         _ => None,
-    })
-}
-
-/// Returns each client and its longest gap between successful writes so far. An application tracks
-/// gaps per shard and reports the longest. If no write has ever succeeded, the gap is `None`.
-pub fn longest_gaps(w: &World) -> impl Iterator<Item = (HostId, Option<Dur>)> {
-    longest_gaps_after(w, Dur::ZERO)
-}
-
-/// Returns what [`longest_gaps`] would after `wait`, if no write succeeded until then.
-pub fn longest_gaps_after(w: &World, wait: Dur) -> impl Iterator<Item = (HostId, Option<Dur>)> {
-    w.hosts.enumerate().filter_map(move |(host, h)| {
-        let now = h.clock.read(w.now() + wait);
-        match &h.program {
-            Some(Program::Client(c)) => Some((host, c.longest_gap(now))),
-            Some(Program::SentinelClient(c)) => Some((host, c.longest_gap(now))),
-            _ => None,
-        }
     })
 }

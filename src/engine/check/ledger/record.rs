@@ -68,7 +68,6 @@ pub(super) struct WriteRecord {
     pub keys: SparseVec<Settled>,
     /// The losses of each key, in ascending order and without overlaps.
     pub lost: BTreeMap<u32, Vec<KeyLoss>>,
-    pub losses: BTreeMap<Loss, u64>,
     pub unserved: u64,
     /// [`History::changes`] by key. Copies of the record share them.
     changes: Arc<SparseVec<SmallVec<Acknowledger, 1>>>,
@@ -191,9 +190,7 @@ impl WriteRecord {
         let list = self.lost.entry(key).or_default();
         list.extend(new.iter().map(|&writes| KeyLoss { writes, loss, owner_changes }));
         list.sort_unstable_by_key(|known| known.writes.after);
-        let count = new.iter().map(|writes| writes.count_acked(history, key)).sum();
-        *self.losses.entry(loss).or_default() += count;
-        count
+        new.iter().map(|writes| writes.count_acked(history, key)).sum()
     }
 
     /// Returns the parts of a range that lie between the known losses. Some may be empty.
@@ -220,19 +217,16 @@ impl WriteRecord {
         }
         for lost in list.iter_mut() {
             if lost.owner_changes == found.owner_changes && lost.writes.after < newest {
-                let back = WriteRange { last: lost.writes.last.min(newest), ..lost.writes };
-                take_back(&mut self.losses, lost.loss, back.count_acked(history, key));
-                lost.writes.after = back.last;
+                lost.writes.after = lost.writes.last.min(newest);
             }
         }
         list.retain(|lost| !lost.writes.is_empty());
     }
 
     /// Takes back the losses of a key whose writes are on its owner again.
-    pub fn restore(&mut self, history: &History, key: u32, is_back: impl Fn(Loss) -> bool) {
-        let Some(list) = self.lost.get_mut(&key) else { return };
-        for lost in list.extract_if(.., |lost| is_back(lost.loss)) {
-            take_back(&mut self.losses, lost.loss, lost.writes.count_acked(history, key));
+    pub fn restore(&mut self, key: u32, is_back: impl Fn(Loss) -> bool) {
+        if let Some(list) = self.lost.get_mut(&key) {
+            list.retain(|lost| !is_back(lost.loss));
         }
     }
 
@@ -241,13 +235,5 @@ impl WriteRecord {
         let losses = self.lost.get(&key).into_iter().flatten();
         let lost: u64 = losses.map(|lost| lost.writes.count_acked(history, key)).sum();
         history.acked_between(key, 0, u32::MAX) - lost
-    }
-}
-
-fn take_back(losses: &mut BTreeMap<Loss, u64>, loss: Loss, writes: u64) {
-    let count = losses.entry(loss).or_default();
-    *count -= writes;
-    if *count == 0 {
-        losses.remove(&loss);
     }
 }

@@ -47,7 +47,7 @@ impl RequestCounts {
     }
 
     /// Counts the requests of a client. `earlier` is any earlier result for it.
-    pub(super) fn of_client(client: &Client, earlier: RequestCounts) -> RequestCounts {
+    fn of_client(client: &Client, earlier: RequestCounts) -> RequestCounts {
         if let Some(app) = client.app() {
             let Counts {
                 acked, refused, unknown, dropped, reads, reads_failed, stale_reads, ..
@@ -76,14 +76,14 @@ impl RequestCounts {
         counts
     }
 
-    pub(super) fn of_sentinel_client(client: &SentinelClient) -> RequestCounts {
+    fn of_sentinel_client(client: &SentinelClient) -> RequestCounts {
         let acked = client.acks.len() as u64;
         let unknown = client.unacked.len() as u64;
         let refused = client.sent.saturating_sub(acked + unknown + client.writes_in_flight());
         RequestCounts { acked, refused, unknown, ..RequestCounts::default() }
     }
 
-    fn of_host(w: &World, host: HostId, earlier: RequestCounts) -> RequestCounts {
+    pub(super) fn of_host(w: &World, host: HostId, earlier: RequestCounts) -> RequestCounts {
         match w.client(host) {
             Some(client) => RequestCounts::of_client(client, earlier),
             None => w.sentinel_client(host).map_or(earlier, RequestCounts::of_sentinel_client),

@@ -1,10 +1,13 @@
-//! Reads a closed [`Book`]: how many writes were lost, which ones, and how.
+//! Which writes were lost, and how: by writer, and in the groups that reports list.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Book, Cause, Ledger, Loss, LossCourse, RequestCounts, WriteSet, clients};
+use super::listed::WriteFate;
+use super::record::WriteRange;
+use super::{Book, Cause, Loss, LossCourse, WriteSet, Writes, clients};
 use crate::base::{NodeTime, SimTime};
-use crate::redis::tools::clients::{Client, sentinel::SentinelClient};
+use crate::redis::tools::clients::{App, Client};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -40,6 +43,11 @@ pub struct LossGroup {
 }
 
 impl LossGroup {
+    fn new(loss: Loss, is_of_commands: bool) -> LossGroup {
+        let first_ack = SimTime::MAX;
+        LossGroup { loss, count: 0, is_of_commands, first_ack, last_ack: SimTime::ZERO, timed: 0 }
+    }
+
     /// Returns when the first and the last of them were acknowledged. `None` if their client has
     /// made so many writes since that it no longer knows.
     pub fn ack_times(&self) -> Option<(SimTime, SimTime)> {
@@ -50,24 +58,6 @@ impl LossGroup {
         self.first_ack = self.first_ack.min(at);
         self.last_ack = self.last_ack.max(at);
         self.timed += 1;
-    }
-}
-
-#[derive(Default)]
-struct LossGroups(BTreeMap<(LossIdentity, bool), LossGroup>);
-
-impl LossGroups {
-    fn group_of(&mut self, loss: Loss, is_of_commands: bool) -> &mut LossGroup {
-        let group = self.0.entry((LossIdentity::of(loss), is_of_commands)).or_insert(LossGroup {
-            loss,
-            count: 0,
-            is_of_commands,
-            first_ack: SimTime(u64::MAX),
-            last_ack: SimTime::ZERO,
-            timed: 0,
-        });
-        group.loss.last_ack = group.loss.last_ack.max(loss.last_ack);
-        group
     }
 }
 
@@ -94,55 +84,16 @@ impl WriterLosses {
 }
 
 impl Book {
-    /// Adds the write counts of a client that does not use sentinels to `out`.
-    pub(super) fn count(&self, w: &World, host: HostId, client: &Client, out: &mut Ledger) {
-        let counts = RequestCounts::of_client(client, RequestCounts::default());
-        if let Some(app) = client.app() {
-            out.add(app.history.counts.sent, counts);
-            if let Some(record) = self.records.get(&host) {
-                for (loss, &n) in &record.losses {
-                    out.add_lost(loss.as_of_now(w).cause, n);
-                }
-                out.unserved += record.unserved;
-            }
-            return;
-        }
-        out.add(client.writes.len() as u64, counts);
-        for i in client.acked() {
-            out.add_fate(self.fate(w, host, client, i));
-        }
-    }
-
-    /// Adds a Sentinel client's write counts to `out`.
-    pub(super) fn count_sentinel_client(
-        &self,
-        w: &World,
-        host: HostId,
-        client: &SentinelClient,
-        out: &mut Ledger,
-    ) {
-        out.add(client.sent, RequestCounts::of_sentinel_client(client));
-        for i in 0..client.acks.len() {
-            out.add_fate(self.fate_with_sentinels(w, host, client, i));
-        }
-    }
-
-    /// Returns the lost writes of the clients. The book must be closed.
-    pub fn lost_writes(&self, w: &World) -> WriteSet {
-        let mut set = WriteSet::default();
-        for lost in self.writer_losses(w).iter().filter(|lost| lost.client.is_some()) {
-            set.add_all(&lost.writes);
-        }
-        set
-    }
-
-    /// Returns all lost writes, those of commands included. The book must be closed.
-    pub fn writer_losses(&self, w: &World) -> Vec<WriterLoss> {
+    /// Returns the lost writes, and how many writes of each client no running node serves. The book
+    /// must be closed.
+    pub(super) fn tally(&self, w: &World) -> (Vec<WriterLoss>, BTreeMap<HostId, u64>) {
         let mut all = WriterLosses::default();
+        let mut unserved = BTreeMap::new();
         for (host, client) in clients(w) {
             let (Some(app), Some(record)) = (client.app(), self.records.get(&host)) else {
                 continue;
             };
+            unserved.insert(host, record.unserved);
             for (&key, losses) in &record.lost {
                 for lost in losses {
                     let acked = lost.writes.count_acked(&app.history, key);
@@ -150,42 +101,78 @@ impl Book {
                 }
             }
         }
-        self.visit_single_losses(w, |host, index, _, loss| {
-            all.writes_of(Some(host), loss).add_one(host, index);
+        self.visit_fates(w, |host, index, fate| match fate {
+            WriteFate::Kept => {}
+            WriteFate::Unserved => *unserved.entry(host).or_default() += 1,
+            WriteFate::Lost(loss) => all.writes_of(Some(host), loss).add_one(host, index),
         });
         for (index, loss) in self.lost_commands(w) {
             all.writes_of(None, loss).add_command(index);
         }
         let losses = all.0.into_values().filter(|lost| !lost.writes.is_empty());
-        losses.map(|lost| WriterLoss { loss: lost.loss.as_of_now(w), ..lost }).collect()
+        let losses = losses.map(|lost| WriterLoss { loss: lost.loss.as_of_now(w), ..lost });
+        (losses.collect(), unserved)
     }
+}
 
-    /// Returns how writes were lost, those of commands included. The book must be closed.
-    pub fn losses(&self, w: &World) -> Vec<LossGroup> {
-        let true_time = |at: NodeTime| SimTime(at.0.saturating_sub(w.plan.epoch_us));
-        let mut all = LossGroups::default();
-        for (&host, record) in self.records.iter().filter(|(_, it)| !it.losses.is_empty()) {
-            for (loss, count) in &record.losses {
-                all.group_of(loss.as_of_now(w), false).count += count;
-            }
-            let Some(app) = w.client(host).and_then(Client::app) else { continue };
-            for (key, number, at) in app.history.acks() {
-                let mut losses = record.lost.get(&key).into_iter().flatten();
-                if let Some(lost) = losses.find(|lost| lost.writes.contains(number)) {
-                    all.group_of(lost.loss.as_of_now(w), false).note_ack(true_time(at));
+impl Writes {
+    /// Joins the losses of all clients that share their circumstances. The largest comes first.
+    pub fn loss_groups(&self, w: &World) -> Vec<LossGroup> {
+        let mut groups: Vec<LossGroup> = Vec::new();
+        let mut indices = BTreeMap::new();
+        let mut of_apps: BTreeMap<HostId, RangesByKey> = BTreeMap::new();
+        for lost in &self.losses {
+            let is_of_commands = lost.client.is_none();
+            let identity = (LossIdentity::of(lost.loss), is_of_commands);
+            let index = *indices.entry(identity).or_insert_with(|| {
+                groups.push(LossGroup::new(lost.loss, is_of_commands));
+                groups.len() - 1
+            });
+            let group = &mut groups[index];
+            group.count += lost.writes.len();
+            group.loss.last_ack = group.loss.last_ack.max(lost.loss.last_ack);
+            for (key, range) in lost.writes.ranges() {
+                if let Some(host) = lost.client.filter(|&host| app_on(w, host).is_some()) {
+                    of_apps.entry(host).or_default().entry(key).or_default().push((range, index));
+                    continue;
+                }
+                for write in range.after..range.last {
+                    let at = ack_time(w, lost.client, write as usize);
+                    group.note_ack(at.unwrap_or(lost.loss.last_ack));
                 }
             }
         }
-        self.visit_single_losses(w, |_, _, at, loss| {
-            let group = all.group_of(loss, false);
-            group.count += 1;
-            group.note_ack(true_time(at));
-        });
-        for (index, loss) in self.lost_commands(w) {
-            let group = all.group_of(loss, true);
-            group.count += 1;
-            group.note_ack(w.command_writes()[index].acked_at.unwrap_or(loss.last_ack));
+        for (host, ranges) in of_apps {
+            for (key, number, at) in app_on(w, host).into_iter().flat_map(|app| app.history.acks())
+            {
+                let mut own = ranges.get(&key).into_iter().flatten();
+                if let Some(&(_, index)) = own.find(|(range, _)| range.contains(number)) {
+                    groups[index].note_ack(true_time(w, at));
+                }
+            }
         }
-        all.0.into_values().collect()
+        groups.sort_by_key(|it| (Reverse(it.count), LossIdentity::of(it.loss), it.is_of_commands));
+        groups
     }
+}
+
+/// The lost writes to each key of an application, with the index of their group.
+type RangesByKey = BTreeMap<u32, Vec<(WriteRange, usize)>>;
+
+fn app_on(w: &World, host: HostId) -> Option<&App> {
+    w.client(host).and_then(Client::app)
+}
+
+/// Returns when a command was acknowledged, or the write of a client that lists each one.
+fn ack_time(w: &World, client: Option<HostId>, index: usize) -> Option<SimTime> {
+    let Some(host) = client else { return w.command_writes()[index].acked_at };
+    let at = match w.sentinel_client(host) {
+        Some(client) => client.acks.get(index).map(|&(_, at, _)| at),
+        None => w.client(host)?.writes[index].done.map(|(at, _)| at),
+    };
+    Some(true_time(w, at?))
+}
+
+fn true_time(w: &World, at: NodeTime) -> SimTime {
+    SimTime(at.0.saturating_sub(w.plan.epoch_us))
 }

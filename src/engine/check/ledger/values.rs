@@ -1,7 +1,6 @@
 //! Looks up which writes the nodes have in their data.
 
-use super::owners::Process;
-use crate::redis::data::keyspace::Object;
+use crate::redis::data::keyspace::{Databases, Object};
 use crate::redis::tools::clients::{App, history::version};
 use crate::trace::HostId;
 use crate::world::World;
@@ -35,14 +34,13 @@ pub(super) fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'
     w.node_hosts().filter_map(move |host| w.dataset(host).data?.get(key))
 }
 
-pub(super) fn has_key(w: &World, process: Process, key: &str) -> bool {
-    w.db(process.host).is_some_and(|db| db.get(key.as_bytes()).is_some())
+pub(super) fn has_key(data: &Databases, key: &str) -> bool {
+    data.get(key.as_bytes()).is_some()
 }
 
 /// Returns whether a node's data contains the writer's write with index `i`.
-pub(super) fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
-    let found = w.db(process.host).and_then(|db| db.get(key.as_bytes()));
-    found.is_some_and(|value| is_member(value, i))
+pub(super) fn has_member(data: &Databases, key: &str, i: usize) -> bool {
+    data.get(key.as_bytes()).is_some_and(|value| is_member(value, i))
 }
 
 pub(super) fn is_member(value: &Object, i: usize) -> bool {

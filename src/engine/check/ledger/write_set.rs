@@ -47,6 +47,11 @@ impl WriteSet {
         }
     }
 
+    /// Returns the ranges of each key.
+    pub(super) fn ranges(&self) -> impl Iterator<Item = (u32, WriteRange)> {
+        self.ranges.iter().flat_map(|(&(_, key), all)| all.iter().map(move |&range| (key, range)))
+    }
+
     pub(super) fn add_command(&mut self, index: usize) {
         self.add_one(OPERATOR, index);
     }

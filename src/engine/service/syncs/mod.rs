@@ -8,7 +8,7 @@ use super::Span;
 use crate::base::{Dur, SimTime};
 use crate::trace::HostId;
 use crate::world::World;
-use reader::SyncReader;
+pub use reader::SyncReader;
 
 /// A replica that returns after a failover needs less than this.
 pub const NOTABLE_GAP: Dur = Dur::secs(10);
@@ -39,7 +39,7 @@ impl SyncCause {
 }
 
 /// A synchronisation that has begun.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attempt {
     pub at: SimTime,
     pub replica: HostId,
@@ -48,7 +48,7 @@ pub struct Attempt {
 }
 
 /// All that happened after the deployment was formed.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Syncs {
     pub attempts: Vec<Attempt>,
     /// The times in which a replica ran without a working link. Those that ended with its promotion
@@ -60,17 +60,7 @@ pub struct Syncs {
 
 impl Syncs {
     pub fn of(w: &World) -> Syncs {
-        let mut reader = SyncReader::default();
-        if let Some(formed) = w.formed_at {
-            for event in w.trace.events.iter().filter(|event| event.at >= formed) {
-                reader.read(w, event);
-            }
-        }
-        let mut syncs = reader.finish(w.now());
-        // CLUSTER RESET makes a replica a master without an event.
-        let is_master = |host: HostId| w.server(host).is_some_and(|server| server.is_master());
-        syncs.gaps.retain(|&(host, gap)| gap.is_over || !is_master(host));
-        syncs
+        SyncReader::default().read(w, &w.trace.events)
     }
 
     /// Counts the full synchronisations with this cause or, for `None`, the partial ones.

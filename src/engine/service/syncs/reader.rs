@@ -10,7 +10,7 @@ use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 
 /// The history that a promoted master continues.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct Ancestry {
     history: ReplId,
     /// The last offset that a replica can ask for.
@@ -18,7 +18,7 @@ struct Ancestry {
 }
 
 /// What a replica has asked its master for.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 enum Request {
     #[default]
     Unknown,
@@ -29,7 +29,7 @@ enum Request {
     },
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct SyncingReplica {
     started_at: Option<SimTime>,
     out_since: Option<SimTime>,
@@ -41,8 +41,9 @@ struct SyncingReplica {
     setback: Option<SyncCause>,
 }
 
-#[derive(Default)]
-pub(super) struct SyncReader {
+#[derive(Clone, Debug, Default)]
+pub struct SyncReader {
+    events_read: usize,
     syncs: Syncs,
     replicas: BTreeMap<HostId, SyncingReplica>,
     /// By the history of each promoted master.
@@ -50,7 +51,21 @@ pub(super) struct SyncReader {
 }
 
 impl SyncReader {
-    pub fn read(&mut self, w: &World, event: &Event) {
+    /// Reads the new ones among a world's events, and returns the synchronisations so far. It begins
+    /// again if the run has gone back in time.
+    pub fn read(&mut self, w: &World, events: &[Event]) -> Syncs {
+        if events.len() < self.events_read {
+            *self = SyncReader::default();
+        }
+        let Some(formed) = w.formed_at else { return Syncs::default() };
+        for event in events[self.events_read..].iter().filter(|event| event.at >= formed) {
+            self.read_event(w, event);
+        }
+        self.events_read = events.len();
+        self.with_open_gaps(w)
+    }
+
+    fn read_event(&mut self, w: &World, event: &Event) {
         match &event.fact {
             Fact::SecondaryReplid { old, offset, new } => {
                 self.ancestries.insert(*new, Ancestry { history: *old, until: *offset });
@@ -125,14 +140,17 @@ impl SyncReader {
         }
     }
 
-    /// Adds the gaps that are not over, and returns the result.
-    pub fn finish(mut self, now: SimTime) -> Syncs {
-        for (host, replica) in self.replicas {
-            if let Some(from) = replica.out_since {
-                self.syncs.gaps.push((host, Span { from, to: now, is_over: false }));
+    fn with_open_gaps(&self, w: &World) -> Syncs {
+        let mut syncs = self.syncs.clone();
+        for (&host, replica) in &self.replicas {
+            // CLUSTER RESET makes a replica a master without an event.
+            if let Some(from) = replica.out_since
+                && !w.server(host).is_some_and(|server| server.is_master())
+            {
+                syncs.gaps.push((host, Span { from, to: w.now(), is_over: false }));
             }
         }
-        self.syncs
+        syncs
     }
 }
 

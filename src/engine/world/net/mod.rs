@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use self::conn::{UNUSED, time_on_wire};
 use super::{NO_HOST, resend::Resend};
 use crate::base::rng::{Counter, mix};
-use crate::base::{Dur, SimTime};
+use crate::base::{Bytes, Dur, SimTime};
 use crate::redis::Message;
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -97,6 +97,9 @@ pub struct Network {
     pub bus_messages: Vec<u64>,
     /// When counting them began.
     pub counted_from: SimTime,
+    /// The client and the key of each SET that a server has read after the client had closed the
+    /// connection. It may have replaced a newer value.
+    pub(crate) late_writes: Vec<(HostId, Bytes)>,
 }
 
 /// A connection attempt.
@@ -129,6 +132,18 @@ impl Network {
             bus_bytes: Vec::new(),
             bus_messages: Vec::new(),
             counted_from: SimTime::ZERO,
+            late_writes: Vec::new(),
+        }
+    }
+
+    /// Records a message that is being read, if it is one of the [`Network::late_writes`].
+    pub(super) fn note_if_late(&mut self, conn: ConnId, message: &Message) {
+        if let Message::Request(words) = message
+            && !self.conn(conn).open(CLIENT)
+            && let [command, key, _] = &words[..]
+            && **command == *b"SET"
+        {
+            self.late_writes.push((self.conn(conn).hosts[CLIENT], key.clone()));
         }
     }
 

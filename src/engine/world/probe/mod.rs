@@ -16,6 +16,7 @@ pub(crate) mod promotions;
 pub mod ready;
 mod roles;
 pub mod sentinels;
+pub(super) mod shards;
 pub mod stances;
 pub mod tap;
 pub mod view;

@@ -89,8 +89,8 @@ fn difference(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> Option<String>
     }
     let (lead_in, failed) = worse(Totals::failed);
     if have_writes && failed > 0 && sentences.is_empty() {
-        let writes = counted(failed as usize, "more write", "次写入");
-        sentences.push(tr!("{lead_in}, {writes} failed.", "{lead_in}，多失败了 {writes}。"));
+        let requests = counted(failed as usize, "more request", "个请求");
+        sentences.push(tr!("{lead_in}, {requests} failed.", "{lead_in}，多失败了 {requests}。"));
     }
     (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
 }

@@ -7,7 +7,7 @@ use crate::learn::player::stage::Span;
 use crate::learn::player::{ink::Ink, totals::Totals};
 use crate::support::report::grouped;
 use engine::base::{Dur, tr};
-use engine::check::ledger::RequestCounts;
+use engine::check::Ledger;
 
 pub(super) fn so_far(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> ResultTable {
     table(tr!("So far", "到目前为止"), names, [&totals[0], &totals[1]])
@@ -42,7 +42,7 @@ fn table(title: String, names: &[RunName; 2], totals: [&Totals; 2]) -> ResultTab
     };
     let columns = vec![
         outage,
-        tr!("failed writes", "失败的写入"),
+        tr!("failed requests", "失败的请求"),
         tr!("lost writes", "丢失的写入"),
         tr!("failovers", "故障转移"),
     ];
@@ -50,10 +50,10 @@ fn table(title: String, names: &[RunName; 2], totals: [&Totals; 2]) -> ResultTab
         |(name, totals): (&RunName, _)| ResultRow { name: name.row.clone(), cells: cells(totals) };
     let mut table =
         ResultTable { title, columns, rows: names.iter().zip(totals).map(row).collect() };
-    if totals.iter().any(|totals| totals.requests.stale_reads > 0) {
+    if totals.iter().any(|totals| totals.writes.total().stale_reads > 0) {
         table.columns.push(tr!("stale reads", "读到旧值"));
         for (row, totals) in table.rows.iter_mut().zip(totals) {
-            let RequestCounts { reads, stale_reads, .. } = totals.requests;
+            let Ledger { reads, stale_reads, .. } = totals.writes.total();
             row.cells.push(count(stale_reads, reads > 0, Ink::Text));
         }
     }

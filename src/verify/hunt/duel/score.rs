@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::account::Account;
 use crate::verify::hunt::signature::Signature;
 use crate::verify::tolerance::Tolerance;
 use engine::base::Dur;
-use engine::check::{Downtime, Outcome, Violation, ledger};
+use engine::check::{Downtime, Outcome, Violation};
 use engine::redis::data::keyspace::Databases;
 use engine::trace::{Fact, FailoverKind, sentinel};
 use engine::world::World;
@@ -104,15 +105,16 @@ impl RunScore {
                 score.failed_verdicts.push(index);
             }
         }
-        let writes = ledger(w, &outcome.book, None);
+        let account = Account::of_run(outcome);
+        let writes = account.writes.total();
         score.costs = BTreeMap::from([
-            (Cost::LostWrites, writes.lost),
+            (Cost::LostWrites, account.writes.lost()),
             (Cost::DivergedKeys, diverged_keys(w)),
             (Cost::TwoMasters, downtime.with_two_masters.0),
             (Cost::Downtime, downtime.total.0),
             (Cost::FailedWrites, writes.refused + writes.unknown),
             (Cost::Failovers, count(w, is_failover)),
-            (Cost::FullSyncs, count(w, |fact| matches!(fact, Fact::FullResync { .. }))),
+            (Cost::FullSyncs, account.syncs.full()),
             (Cost::TimeOutOfSync, downtime.out_of_sync.0),
         ]);
         score

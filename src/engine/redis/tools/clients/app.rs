@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::discovery::Discovery;
 use super::endpoint::Endpoint;
-use super::history::{self, History, LONG_WAIT, Outages, Setback, Struggle};
+use super::history::{self, Gap, History, LONG_WAIT, Setback};
 use super::lanes::{Activity, Lane, LaneId, Lanes, NEVER};
 use super::library::{LibraryRules, OnFailure};
 use super::links::{Expected, LinkId, Links};
@@ -163,8 +163,6 @@ pub struct App {
     chooser: Chooser,
     /// The start of the names of all keys.
     prefix: Bytes,
-    /// The first slot map that arrived. Outages are measured for each of its shards.
-    pub(super) first_map: Option<Arc<Topology>>,
     workload_rng: Rng,
     pub(super) retry_rng: Rng,
     running: bool,
@@ -194,7 +192,6 @@ impl App {
             moved_since_refresh: 0,
             next_due: cx.now,
             chooser: Chooser::new(&spec.keys),
-            first_map: None,
             workload_rng: cx.random_stream("keys"),
             retry_rng: cx.random_stream("retries"),
             running: true,
@@ -227,9 +224,12 @@ impl App {
         Some((lane.began, node.copied()))
     }
 
-    /// Returns the longest time in which the client tried in vain to write to a shard.
-    pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
-        self.history.outages.longest_struggle(self.overdue_writes(now), now)
+    pub(super) fn notable_gaps(&self, now: NodeTime) -> Vec<Gap> {
+        self.history.gaps.notable(self.overdue_writes(now), now)
+    }
+
+    pub(crate) fn writes_in_flight(&self) -> u64 {
+        self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight()).count() as u64
     }
 
     /// Returns why the latest write to some shard has failed, or that one is overdue.
@@ -238,7 +238,7 @@ impl App {
             return None;
         }
         let is_overdue = self.overdue_writes(now).next().is_some();
-        match self.history.outages.current_failure() {
+        match self.history.gaps.current_failure() {
             Some((at, _)) if is_overdue && now.since(at) > OUTDATED_FAILURE => {
                 Some(Setback::Waited)
             }
@@ -253,15 +253,11 @@ impl App {
         self.running && self.history.counts.dropped > 0 && self.lanes.iter().all(hangs)
     }
 
-    /// Returns the group and the start of each write that has been in flight for long.
-    fn overdue_writes(&self, now: NodeTime) -> impl Iterator<Item = (u16, NodeTime)> {
+    /// Returns the slot and the start of each write that has been in flight for long.
+    pub(super) fn overdue_writes(&self, now: NodeTime) -> impl Iterator<Item = (u16, NodeTime)> {
         let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
         let overdue = writes.filter(move |lane| now.since(lane.began) >= LONG_WAIT);
-        overdue.map(|lane| (self.outage_group(lane.slot), lane.began))
-    }
-
-    pub(super) fn outage_group(&self, slot: u16) -> u16 {
-        self.first_map.as_ref().map_or(Outages::INITIAL_GROUP, |map| map.outage_group(slot))
+        overdue.map(|lane| (lane.slot, lane.began))
     }
 
     /// Stops sending new commands.
@@ -276,6 +272,11 @@ impl App {
 
     pub fn key(&self, n: u32) -> Bytes {
         Bytes::numbered(&self.prefix, n)
+    }
+
+    /// The inverse of [`App::key`].
+    pub(crate) fn number_of_key(&self, key: &[u8]) -> Option<u32> {
+        str::from_utf8(key.strip_prefix(&self.prefix[..])?).ok()?.parse().ok()
     }
 
     /// Returns a free lane, unless the maximum number of commands is in flight.
@@ -344,7 +345,6 @@ impl App {
         let version = if write {
             self.history.begin_write(key, slot)
         } else {
-            self.history.counts.reads += 1;
             self.history.register(key).acked
         };
         let serial = self.lanes[id].serial;

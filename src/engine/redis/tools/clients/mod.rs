@@ -31,6 +31,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use self::app::Failure;
+use self::history::{Gap, SlotMove};
 use self::lookup::SUBSCRIPTION_TAG;
 use crate::base::{Address, Dur, NodeTime, Quantiles, Rng};
 use crate::redis::pubsub::message_reply;
@@ -112,6 +113,8 @@ pub struct Client {
     /// When the application's address moves, and where to.
     moves: VecDeque<(NodeTime, Backends)>,
     app: Option<Box<App>>,
+    /// The shards, for an application that has yet to begin.
+    first_shards: SlotMove,
     running: bool,
     has_begun: bool,
 }
@@ -150,6 +153,7 @@ impl Client {
             discovery,
             moves: VecDeque::new(),
             app: None,
+            first_shards: SlotMove::default(),
             running: false,
             has_begun: false,
         }
@@ -199,14 +203,29 @@ impl Client {
         self.writes.iter().enumerate().filter(move |(_, w)| acked(w)).map(|(i, _)| i)
     }
 
-    /// Returns the longest time without a successful write, or `None` if no write ever succeeded.
-    pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
+    /// Returns the longest gap, those with a long struggle, and perhaps others.
+    pub(crate) fn notable_gaps(&self, now: NodeTime) -> Vec<Gap> {
         if let Some(app) = &self.app {
-            return (app.history.counts.acked > 0).then(|| app.history.outages.longest(now));
+            return app.notable_gaps(now);
         }
-        let successes = self.acked().filter_map(|i| self.writes[i].done).map(|(at, _)| at);
-        let ends = successes.clone().skip(1).chain([now]);
-        successes.zip(ends).map(|(last, next)| next.since(last)).max()
+        let Some(first) = self.writes.first() else { return Vec::new() };
+        let acks = self.acked().filter_map(|i| self.writes[i].done).map(|(at, _)| at);
+        Vec::from_iter(Gap::between(first.sent, acks, now).max_by_key(Gap::length))
+    }
+
+    /// Tells an application which shard its gaps belong to. That has no effect on its requests.
+    pub(crate) fn follow_slots(&mut self, moved: &SlotMove, now: NodeTime) {
+        match &mut self.app {
+            Some(app) => app.history.gaps.follow_slots(moved, now),
+            None => self.first_shards.shard_of_slot = Arc::clone(&moved.shard_of_slot),
+        }
+    }
+
+    pub(crate) fn writes_in_flight(&self) -> u64 {
+        match &self.app {
+            Some(app) => app.writes_in_flight(),
+            None => self.writes.iter().filter(|write| write.done.is_none()).count() as u64,
+        }
     }
 
     /// Returns the approximate size of a copy of the client in bytes.
@@ -235,6 +254,7 @@ impl Client {
                 if let Some((_, backends)) = self.moves.pop_front() {
                     app.move_endpoint(cx, &backends);
                 }
+                app.history.gaps.follow_slots(&std::mem::take(&mut self.first_shards), cx.now);
                 app.begin(cx);
                 self.app = Some(app);
             }

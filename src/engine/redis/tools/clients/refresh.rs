@@ -190,10 +190,6 @@ impl App {
             self.ask_next_node(cx);
             return;
         }
-        if self.first_map.is_none() {
-            self.first_map = Some(self.topology.clone().into());
-            self.history.outages.start_groups();
-        }
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;
         self.finish_refresh(cx, true);

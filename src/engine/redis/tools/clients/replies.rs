@@ -326,7 +326,9 @@ impl App {
         }
         if lane.is_write {
             self.record_write(cx, id, outcome, text);
-        } else if !ok {
+        } else if ok {
+            self.history.counts.reads += 1;
+        } else {
             self.history.counts.reads_failed += 1;
         }
         self.release_lane(cx, id, outcome);
@@ -335,9 +337,8 @@ impl App {
     /// Adds a finished write to the history and the trace.
     fn record_write(&mut self, cx: &mut Cx<'_>, id: LaneId, outcome: Outcome, text: &str) {
         let lane = &self.lanes[id];
-        let Lane { key, version, node, slot, began, .. } = *lane;
+        let Lane { key, version, node, slot, .. } = *lane;
         let ok = outcome == Outcome::Acked;
-        let setback = lane.setback(outcome, text, cx.now);
         match outcome {
             Outcome::Acked => {
                 self.history.record_ack(key, version, node);
@@ -347,18 +348,7 @@ impl App {
             Outcome::Refused => self.history.record_refusal(key, version),
             Outcome::Unknown => self.history.record_unknown(key, version),
         }
-        let group = self.outage_group(slot);
-        if let Some(setback) = setback {
-            // WAIT explains only its own time, and not that for which the command hung before.
-            if let (Setback::Unconfirmed, Some((_, limit))) = (setback, self.spec.wait)
-                && cx.now.since(began) >= limit + LONG_WAIT
-            {
-                let asked = NodeTime(cx.now.0 - limit.0);
-                self.history.outages.record_setback(group, Setback::Waited, began, asked);
-            }
-            self.history.outages.record_setback(group, setback, began, cx.now);
-        }
-        let has_changed = self.history.outages.record_availability(group, ok, cx.now);
+        let has_changed = self.record_in_gaps(id, outcome, text, cx.now);
         let by = cx.host;
         if outcome == Outcome::Acked {
             cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
@@ -378,5 +368,36 @@ impl App {
                 Fact::WriteRefused { by, slot, error: text.into() }
             });
         }
+    }
+
+    /// Returns whether writes to the shard have begun to succeed or to fail.
+    fn record_in_gaps(&mut self, id: LaneId, outcome: Outcome, text: &str, now: NodeTime) -> bool {
+        let lane = &self.lanes[id];
+        let Lane { slot, began, .. } = *lane;
+        let ok = outcome == Outcome::Acked;
+        let is_redirected = lane.redirections > 0 || redirect_target(text).is_some();
+        if !ok && (is_redirected || text.starts_with("CLUSTERDOWN Hash slot")) {
+            self.history.gaps.record_broken_slot(slot, began, now);
+        }
+        if let Some(setback) = lane.setback(outcome, text, now) {
+            // WAIT explains only its own time, and not that for which the command hung before.
+            if let (Setback::Unconfirmed, Some((_, limit))) = (setback, self.spec.wait)
+                && now.since(began) >= limit + LONG_WAIT
+            {
+                let asked = NodeTime(now.0 - limit.0);
+                self.history.gaps.record_setback(slot, Setback::Waited, began, asked);
+            }
+            self.history.gaps.record_setback(slot, setback, began, now);
+        }
+        // A new write can end a gap while the older ones still hang.
+        if ok && self.history.gaps.is_long_ago(slot, now) {
+            let gaps = &self.history.gaps;
+            let shard = gaps.shard_of(slot);
+            let own = self.overdue_writes(now).filter(|&(other, _)| gaps.shard_of(other) == shard);
+            if let Some(oldest) = own.map(|(_, began)| began).min() {
+                self.history.gaps.record_setback(slot, Setback::Waited, oldest, now);
+            }
+        }
+        self.history.gaps.record_result(slot, ok, began, now)
     }
 }

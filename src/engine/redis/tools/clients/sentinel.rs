@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::discovery::{announced_master, usable_master};
-use super::history::{LONG_WAIT, Setback, Struggle};
+use super::history::{Gap, LONG_STRUGGLE, LONG_WAIT, Setback, Struggle};
 use super::sentinel_rules::{Question, SWITCHES};
 use crate::base::{Dur, NodeTime};
 use crate::redis::pubsub::message_reply;
@@ -151,6 +151,7 @@ pub struct SentinelClient {
     pub errors: BTreeMap<Arc<str>, Errors>,
     state: ClientState,
     running: bool,
+    started_at: Option<NodeTime>,
     conn: ConnId,
     /// Index into `addrs`.
     current_addr: usize,
@@ -265,6 +266,7 @@ impl SentinelClient {
 
     fn start(&mut self, cx: &mut Cx<'_>) {
         self.running = true;
+        self.started_at = Some(cx.now);
         self.next_send = cx.now;
         if self.spec.preset == Preset::Jedis {
             for sentinel in 0..self.spec.sentinels.len() {
@@ -280,10 +282,11 @@ impl SentinelClient {
     }
 
     /// Returns when the oldest write in flight was sent, and where to. Without a connection, that
-    /// is the time of the last acknowledgement.
+    /// is the time of the last acknowledgement, or of the start.
     pub(crate) fn oldest_request(&self) -> Option<(NodeTime, Option<Addr>)> {
         if self.running && self.state != ClientState::Connected {
-            return self.acks.last().map(|&(_, at, _)| (at, None));
+            let since = self.acks.last().map(|&(_, at, _)| at).or(self.started_at)?;
+            return Some((since, None));
         }
         Some((self.inflight.front()?.sent_at, self.master()))
     }
@@ -292,20 +295,19 @@ impl SentinelClient {
         self.inflight.len() as u64
     }
 
-    /// Returns the longest time without a successful write, or `None` if no write succeeded.
-    pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
-        self.gaps(now).map(|gap| gap.length()).max()
-    }
-
-    /// Returns the longest gap, without the idle time at both of its ends.
-    pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
-        let interval = self.spec.interval;
-        let struggles = self.gaps(now).map(|gap| Struggle {
-            from: gap.from + interval,
-            to: NodeTime(gap.to.0.saturating_sub(interval.0)),
-            ..gap
-        });
-        struggles.max_by_key(Struggle::length)
+    /// Returns the longest gap, and those with a long struggle.
+    pub(crate) fn notable_gaps(&self, now: NodeTime) -> Vec<Gap> {
+        let Some(start) = self.started_at else { return Vec::new() };
+        let gaps = || Gap::between(start, self.acks.iter().map(|&(_, at, _)| at), now);
+        let mut notable = Vec::from_iter(gaps().max_by_key(Gap::length));
+        // The client is idle for one interval at both ends of a gap.
+        let idle = self.spec.interval;
+        for gap in gaps().filter(|gap| gap.length() >= LONG_STRUGGLE + idle * 2) {
+            let to = NodeTime(gap.to.0 - idle.0);
+            let struggle = Struggle { from: gap.from + idle, to, setback: Setback::Failed };
+            notable.push(Gap { struggle: Some(struggle), ..gap });
+        }
+        notable
     }
 
     /// Returns whether the latest write has failed, or is overdue.
@@ -318,15 +320,6 @@ impl SentinelClient {
         }
         let (since, _) = self.oldest_request()?;
         (now.since(since) >= LONG_WAIT).then_some(Setback::Waited)
-    }
-
-    /// Returns the time from each acknowledgement to the next one, or to `now`.
-    fn gaps(&self, now: NodeTime) -> impl Iterator<Item = Struggle> {
-        self.acks.iter().enumerate().map(move |(i, &(_, from, _))| {
-            let next = self.acks.get(i + 1).map(|&(_, at, _)| at);
-            let to = next.unwrap_or(now);
-            Struggle { from, to, is_over: next.is_some(), setback: Setback::Failed }
-        })
     }
 
     /// Records an event in the trace when writes start or stop being acknowledged.

@@ -14,9 +14,6 @@ pub type Node = u16;
 /// A placeholder index meaning "no node" or "no shard".
 pub const NO_INDEX: u16 = u16::MAX;
 
-/// Highest group number in a [`History`](super::History). Shards with a higher index share this
-/// group.
-const MAX_GROUP: u16 = 1024;
 /// Maximum number of slot ranges to search linearly. Beyond that, the per-slot table is used.
 const MAX_LINEAR_RANGES: usize = 8;
 
@@ -75,12 +72,6 @@ impl Topology {
 
     pub fn has_node(&self, node: Node) -> bool {
         self.shards.iter().any(|shard| shard.master == node || shard.replicas.contains(&node))
-    }
-
-    /// Returns the group in which the slot's outages are recorded: its shard index, capped at
-    /// `MAX_GROUP`.
-    pub fn outage_group(&self, slot: u16) -> u16 {
-        self.shard_of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MAX_GROUP)
     }
 
     /// Reassigns a slot to `node` in response to a MOVED redirect.

@@ -57,6 +57,7 @@ impl World {
             is_loading: h.server().is_some_and(|server| server.loading),
         };
         if stance != *latest {
+            self.follow_claim(host, &stance.role);
             self.stances.record(self.now, host, stance);
         }
     }

@@ -7,7 +7,7 @@ use crate::learn::player::last_action::LastAction;
 use crate::learn::player::stage::{Cue, Scene, Situation, Span};
 use crate::learn::player::{ink::Ink, totals::LostWrites};
 use engine::base::{Dur, Id, SimTime, localized, tr};
-use engine::check::{Cause, ledger::RequestCounts};
+use engine::check::{Cause, Ledger};
 use engine::redis::tools::clients::ClientSpec;
 use engine::service::StuckClient;
 use engine::trace::HostId;
@@ -38,11 +38,11 @@ impl Scene<'_> {
         Some(Span::new(harm, Ink::Warn))
     }
 
-    /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
-    /// is old news.
+    /// Returns the cause that has cost the most writes. `None` if the latest loss is old news.
     pub(in crate::learn::player::stage) fn loss(&self) -> Option<CauseCount> {
-        let LostWrites { at, cause, .. } = *self.totals.losses.last()?;
-        let count = self.totals.lost_by(cause);
+        let LostWrites { at, .. } = *self.totals.losses.last()?;
+        let causes = self.totals.writes.lost_by_cause().into_iter();
+        let (cause, count) = causes.max_by_key(|&(_, count)| count)?;
         let has_later_outage = self.availability.outages.last().is_some_and(|it| it.span.from > at);
         let is_outdated = has_later_outage || !self.is_news(at);
         let is_shown = at >= self.ago(HARM_SHOWN) || !is_outdated;
@@ -91,8 +91,7 @@ impl Scene<'_> {
     }
 
     fn lost_writes(&self) -> Option<String> {
-        let latest = self.loss()?;
-        Some(self.describe_loss(self.totals.lost(), latest))
+        Some(self.describe_loss(self.totals.lost(), self.loss()?))
     }
 
     fn risk(&self) -> Option<String> {
@@ -107,7 +106,7 @@ impl Scene<'_> {
             self.requests_between(client, self.ago(HARM_SHOWN), self.now()).stale_reads > 0
         };
         self.client_hosts().find(is_affected)?;
-        let RequestCounts { stale_reads, reads, .. } = self.totals.requests;
+        let Ledger { stale_reads, reads, .. } = self.totals.writes.total();
         Some(tr!(
             self.lang,
             "{stale_reads} of {reads} reads have returned an outdated value.",

@@ -5,7 +5,7 @@
 //! keys and of failures, and only up to a limit with the number of commands.
 
 mod ack_times;
-mod outages;
+mod gaps;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -14,8 +14,8 @@ use self::ack_times::AckTimes;
 use super::topology::{NO_INDEX, Node};
 use crate::base::{Bytes, Dur, Histogram, NodeTime, SparseVec};
 
-pub use outages::Setback;
-pub(crate) use outages::{Outages, Struggle};
+pub use gaps::{Gap, Setback};
+pub(crate) use gaps::{Gaps, LONG_STRUGGLE, SlotMove, Struggle};
 
 /// Counts of commands. `sent` equals `acked + refused + unknown` plus the writes in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -27,6 +27,7 @@ pub struct Counts {
     pub refused: u64,
     /// Writes that may have been executed.
     pub unknown: u64,
+    /// Successful reads.
     pub reads: u64,
     pub reads_failed: u64,
     /// Reads that did not see a write that had been acknowledged before they began.
@@ -94,7 +95,7 @@ pub struct History {
     /// Writes with an unknown outcome. Later writes to the same key may have been acknowledged.
     unknown_writes: BTreeSet<WriteId>,
     pub changes: Vec<Change>,
-    pub outages: Outages,
+    pub(crate) gaps: Gaps,
     /// How long each successful command took, with its retries.
     pub latencies: Histogram,
     /// For how long the value of each stale read had been outdated.
@@ -185,7 +186,7 @@ impl History {
 
     pub(super) fn record_drop(&mut self, now: NodeTime) {
         self.counts.dropped += 1;
-        self.outages.last_drop = now;
+        self.gaps.last_drop = now;
     }
 
     /// Returns how many of the key's writes numbered `from + 1` to `to` were acknowledged.

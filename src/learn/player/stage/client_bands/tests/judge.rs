@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::{Player, sum_before};
+use crate::analysis::account::Account;
 use crate::analysis::explain::summary::Summary;
 use crate::learn::player::stage::{Cue, Scene};
 use engine::base::Id;
-use engine::check::ledger::{LossCourse, LossGroup, ledger_of_client};
+use engine::check::ledger::{LossCourse, LossGroup};
 use engine::check::{self, Outcome, Script, ledger};
 use engine::trace::{HostId, Level};
 
@@ -32,11 +33,10 @@ pub(super) fn plain_run(player: &Player) -> Outcome {
 
 pub(super) fn judge(player: &Player, coverage: &mut Coverage) {
     let run = plain_run(player);
-    let mut summary = Summary::of(&run.world);
-    summary.add_losses(&run.world, &run.book);
+    let summary = Summary::of_account(&run.world, Account::of_run(&run));
     let scene = player.scene();
     println!("judging {}", player.now.since(player.branch.formed_at()));
-    judge_totals(&scene, &run, &summary);
+    judge_totals(&scene, &summary);
     judge_failovers(&scene, &run, coverage);
     for client in scene.lane_clients() {
         judge_lane(player, scene.name(client), &run);
@@ -45,25 +45,16 @@ pub(super) fn judge(player: &Player, coverage: &mut Coverage) {
     judge_risk(player, coverage);
     coverage.moments += 1;
     coverage.failed += usize::from(scene.totals.failed() > 0);
-    coverage.lost_commands += usize::from(!run.book.lost_commands(&run.world).is_empty());
-    coverage.stale += usize::from(scene.totals.requests.stale_reads > 0);
+    coverage.lost_commands += usize::from(summary.losses.iter().any(|lost| lost.is_of_commands));
+    coverage.stale += usize::from(scene.totals.writes.total().stale_reads > 0);
     coverage.all_clear += usize::from(player.caption().contains("No acknowledged write"));
 }
 
-fn judge_totals(scene: &Scene<'_>, run: &Outcome, summary: &Summary) {
+fn judge_totals(scene: &Scene<'_>, summary: &Summary) {
     let totals = &scene.totals;
-    let all = ledger(&run.world, &run.book, None);
-    assert_eq!(totals.requests.acked, all.acked, "acknowledged writes");
-    assert_eq!(totals.failed(), all.refused + all.unknown, "failed writes");
-    assert_eq!(totals.lost(), summary.lost_writes(), "lost writes");
-    let mut by_cause = all.lost_by_cause;
-    for loss in run.book.lost_commands(&run.world).values() {
-        *by_cause.entry(loss.cause).or_default() += 1;
-    }
-    for (cause, count) in by_cause {
-        assert_eq!(totals.lost_by(cause), count, "writes lost by {cause:?}");
-    }
-    let outages = Vec::from_iter(summary.availability.outages.iter().map(|outage| outage.span));
+    assert_eq!(totals.writes, summary.account.writes);
+    let outages =
+        Vec::from_iter(summary.account.availability.outages.iter().map(|outage| outage.span));
     assert_eq!(totals.outages, outages, "outages");
     let promotions = summary.failovers.iter().filter_map(|recap| recap.milestones.promoted);
     let takeovers = totals.takeovers.iter().map(|takeover| takeover.at);
@@ -72,7 +63,7 @@ fn judge_totals(scene: &Scene<'_>, run: &Outcome, summary: &Summary) {
 
 /// The failovers from one master to another must have lost what `run` blames on that change.
 fn judge_failovers(scene: &Scene<'_>, run: &Outcome, coverage: &mut Coverage) {
-    let losses = run.book.losses(&run.world);
+    let losses = Account::of_run(run).writes.loss_groups(&run.world);
     let mut blamed: BTreeMap<(HostId, HostId), u64> = BTreeMap::new();
     for LossGroup { loss, count, .. } in &losses {
         if let LossCourse::Unreplicated { master, successor, .. }
@@ -103,7 +94,7 @@ fn judge_failovers(scene: &Scene<'_>, run: &Outcome, coverage: &mut Coverage) {
 
 fn judge_lane(player: &Player, name: &str, run: &Outcome) {
     let labels = player.lane(name);
-    let counts = ledger_of_client(&run.world, &run.book, Some(name));
+    let counts = Account::of_run(run).writes.sum(|it| run.world.names.host_name(it.host) == name);
     let app = run.world.host(name).and_then(|host| run.world.client(host)?.app());
     let requests = app.map(|app| app.history.counts).unwrap_or_default();
     let failed = sum_before(" fail", &labels) + sum_before(" unconfirmed", &labels);
@@ -119,7 +110,7 @@ fn judge_lane(player: &Player, name: &str, run: &Outcome) {
 }
 
 fn judge_words(player: &Player, run: &Outcome, summary: &Summary) {
-    let lost = summary.lost_writes();
+    let lost = summary.account.writes.lost();
     let header = player.header();
     assert_eq!(header.contains("lost"), lost > 0, "{header}");
     assert!(

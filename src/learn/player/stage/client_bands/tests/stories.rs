@@ -71,7 +71,7 @@ fn a_failover_without_any_write_gives_no_all_clear() {
 fn writes_that_time_out_count_as_failed() {
     let mut player = sandbox_after("pause n1");
     go_and_judge(&mut player, 20_000);
-    let requests = player.scene().totals.requests;
+    let requests = player.scene().totals.writes.total();
     assert!(requests.refused > 0 && requests.unknown > 0, "{requests:?}");
     assert_eq!(sum_before(" fail", &player.lane("app")), requests.refused + requests.unknown);
 }
@@ -105,7 +105,10 @@ fn a_typed_write_to_a_master_that_sentinels_have_replaced_is_lost() {
     let lost = player.scene().totals.lost();
     player.enter("n1> SET b 1");
     go_and_judge(&mut player, 16_000);
-    assert_eq!((player.scene().totals.acked_commands, player.scene().totals.lost()), (2, lost + 1));
+    assert_eq!(
+        (player.scene().totals.writes.acked_commands, player.scene().totals.lost()),
+        (2, lost + 1)
+    );
 }
 
 #[test]
@@ -219,7 +222,7 @@ fn no_lesson_is_healthy_while_a_master_refuses_or_a_client_fails() {
         for ms in (0..lesson.script.end.as_ms()).step_by(100) {
             player.go(ms);
             let scene = player.scene();
-            let failed = scene.totals.requests.failed();
+            let failed = scene.totals.failed();
             let is_past_outage = scene
                 .availability
                 .outages

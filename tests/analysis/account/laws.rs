@@ -1,0 +1,207 @@
+//! What must be true of every account, at every moment of its run.
+
+use engine::base::{Dur, Rng};
+use engine::check::{self, Run, Script};
+use engine::redis::tools::clients::ClientSpec;
+use engine::rerun::readiness::{Victim, readiness};
+use engine::rerun::{Budget, OneByOne};
+use engine::service::{MIN_OUTAGE, Outage, Reason};
+use engine::trace::{Event, Fact, Level};
+use engine::world::World;
+use engine::world::plan::Action;
+use engine::world::readings::Period;
+use slotscope::internal::account::{Account, AccountReader};
+
+use super::scenarios::Subject;
+
+/// How often the account of each run is read.
+const MOMENTS: u64 = 24;
+
+/// Follows a run, and returns the laws that its account breaks.
+pub fn violations(subject: &Subject) -> Vec<String> {
+    let scenario = &subject.scenario;
+    let mut rng = Rng::named(0, &subject.name);
+    let length = scenario.script.over();
+    let mut moments = Vec::from_iter((1..MOMENTS).map(|_| Dur(rng.below64(length.0 + 1))));
+    moments.push(length);
+    moments.sort();
+    let early_end = moments[rng.below64(MOMENTS) as usize];
+
+    let mut run = Run::new(&scenario.plan, scenario.seed, Level::Notice);
+    let mut reader = AccountReader::default();
+    let mut before = Account::default();
+    let mut events_seen = 0;
+    let mut all = Vec::new();
+    for moment in moments {
+        run.advance(&scenario.script, moment);
+        let w = &run.world;
+        let account = reader.read(w, Some(run.book()), &w.trace.events);
+        let mut mistakes = Vec::new();
+        if account != Account::of(w, Some(run.book())) {
+            mistakes.push("reading in parts differs from reading at once".into());
+        }
+        if moment == early_end && w.formed_at.is_some() {
+            let script = Script { end: moment, ..Script::default() };
+            let short = check::run(&scenario.plan, &script, scenario.seed, Level::Notice);
+            if account != Account::of_run(&short) {
+                mistakes.push("a run that ends now has another account".into());
+            }
+        }
+        mistakes.extend(requests_without_one_fate(w, &account));
+        mistakes.extend(fallen_figures(&before, &account, &w.trace.events[events_seen..]));
+        mistakes.extend(parts_that_do_not_add_up(w, &account));
+        mistakes.extend(gaps_shorter_than_outages(w, &account));
+        all.extend(mistakes.iter().map(|mistake| format!("at {moment}, {mistake}")));
+        events_seen = w.trace.events.len();
+        before = account;
+    }
+    all
+}
+
+fn requests_without_one_fate(w: &World, account: &Account) -> Vec<String> {
+    let mut mistakes = Vec::new();
+    for client in &account.writes.clients {
+        let it = &client.ledger;
+        let has_one_fate = it.sent == it.acked + it.refused + it.unknown + it.waiting;
+        if !has_one_fate || it.acked != it.kept + it.lost + it.unserved {
+            mistakes.push(format!("the requests do not add up: {it:?}"));
+        }
+    }
+    // The chart of requests counts them as they end.
+    if let Some(readings) = w.readings() {
+        let drawn = Period::joined(&readings.periods);
+        let requests = account.writes.sum(|client| client.is_app);
+        if (drawn.succeeded, drawn.failed) != (requests.succeeded(), requests.failed()) {
+            mistakes.push(format!("the chart has {drawn:?}, and the account {requests:?}"));
+        }
+    }
+    mistakes
+}
+
+/// Returns the figures that only grow. An interruption that may yet end as latency is left out.
+fn growing_figures(account: &Account) -> Vec<(String, u64)> {
+    let outages = account.availability.outages.iter().map(|outage| outage.span.length());
+    let outages = Vec::from_iter(outages.filter(|&length| length >= MIN_OUTAGE));
+    let mut figures = vec![
+        ("outages".to_string(), outages.len() as u64),
+        ("downtime".into(), outages.iter().map(|length| length.0).sum()),
+        ("syncs".into(), account.syncs.attempts.len() as u64),
+    ];
+    for client in &account.writes.clients {
+        let it = &client.ledger;
+        let own = [
+            ("sent", it.sent),
+            ("acknowledged", it.acked),
+            ("refused", it.refused),
+            ("unknown", it.unknown),
+            ("dropped", it.dropped),
+            ("reads", it.reads),
+            ("failed reads", it.failed_reads),
+            ("longest gap", client.gap_length().unwrap_or_default().0),
+        ];
+        figures.extend(own.map(|(name, value)| (format!("{name} of {:?}", client.host), value)));
+    }
+    figures
+}
+
+fn fallen_figures(before: &Account, now: &Account, events: &[Event]) -> Vec<String> {
+    let mut pairs = Vec::from_iter(growing_figures(before).into_iter().zip(growing_figures(now)));
+    let may_bring_data_back = |event: &Event| {
+        let is_new_master =
+            matches!(event.fact, Fact::Promoted { .. } | Fact::MasterModeEnabled { .. });
+        is_new_master || matches!(event.fact, Fact::Ready { .. } | Fact::SlotsMoved { .. })
+    };
+    if before.service.writers == now.service.writers && !events.iter().any(may_bring_data_back) {
+        let lost = |account: &Account| ("lost writes".to_string(), account.writes.lost());
+        pairs.push((lost(before), lost(now)));
+    }
+    pairs.retain(|((_, old), (_, new))| new < old);
+    pairs.iter().map(|((name, old), (_, new))| format!("{name} fell from {old} to {new}")).collect()
+}
+
+fn parts_that_do_not_add_up(w: &World, account: &Account) -> Vec<String> {
+    let mut mistakes = Vec::new();
+    let writes = &account.writes;
+    let groups = writes.loss_groups(w);
+    let in_groups: u64 = groups.iter().map(|group| group.count).sum();
+    let of_clients: u64 = groups.iter().filter(|it| !it.is_of_commands).map(|it| it.count).sum();
+    let by_cause: u64 = writes.lost_by_cause().values().sum();
+    if [in_groups, by_cause] != [writes.lost(); 2] || of_clients != writes.total().lost {
+        mistakes.push(format!("{} writes are lost, but the groups are {groups:?}", writes.lost()));
+    }
+    // The times come from the clients' own lists of acknowledgements.
+    if let Some(group) = groups.iter().find(|group| group.ack_times().is_none()) {
+        mistakes.push(format!("the acknowledged writes do not match the count of {group:?}"));
+    }
+    mistakes
+}
+
+fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
+    // A reply that is under way when the outage begins still arrives.
+    let mut slack = MIN_OUTAGE + w.plan.network.latency_zones.max();
+    for (_, step) in w.step_times() {
+        if let Action::Slow { extra, .. } = step.action {
+            slack += extra;
+        }
+    }
+    let mut mistakes = Vec::new();
+    for client in &account.writes.clients {
+        let Some(gap) = client.gap_length() else { continue };
+        for outage in &account.availability.outages {
+            let down = longest_time_down(w, outage, client.host);
+            if gap + slack < down {
+                let name = w.names.host_name(client.host);
+                mistakes
+                    .push(format!("{name} has a gap of {gap}, but a shard was down for {down}"));
+            }
+        }
+    }
+    mistakes
+}
+
+/// Returns for how long one master, to whose slots a client writes, has served none of them.
+fn longest_time_down(w: &World, outage: &Outage, client: engine::trace::HostId) -> Dur {
+    let Some(affected) = outage.clients.get(&client) else { return Dur::ZERO };
+    let writes_there = match w.client(client) {
+        Some(own) if let Some(app) = own.app() => app.slots().any(|it| outage.slots.contains(it)),
+        Some(own) => !w.is_cluster() && !matches!(own.spec, ClientSpec::Writer { .. }),
+        None => true,
+    };
+    let mut longest = Dur::ZERO;
+    for (cause, span) in &outage.causes {
+        let is_for_all = match cause.reason {
+            Reason::CutOff => {
+                outage.out_of_reach.get(&client).is_some_and(|it| it.contains(&cause.master))
+            }
+            Reason::BrokenMigration | Reason::Resigned => false,
+            _ => true,
+        };
+        if writes_there && is_for_all {
+            longest = longest.max(span.overlap(affected.from, affected.to));
+        }
+    }
+    longest
+}
+
+/// Returns the harms that the account of a healthy run claims.
+pub fn false_alarms(subject: &Subject) -> Vec<String> {
+    let scenario = &subject.scenario;
+    let script = Script { end: Dur::secs(8), ..Script::default() };
+    let run = check::run(&scenario.plan, &script, scenario.seed, Level::Notice);
+    let account = Account::of_run(&run);
+    let mut alarms = Vec::new();
+    if !account.availability.outages.is_empty() || !account.stuck.is_empty() {
+        alarms.push(format!("{:?}, {:?}", account.availability.outages, account.stuck));
+    }
+    if account.writes.lost() + account.writes.lost_keys() > 0 || account.writes.acked() == 0 {
+        alarms.push(format!("{:?}", account.writes));
+    }
+    let masters = Vec::from_iter(account.service.writers.iter().copied().map(Victim::Master));
+    let found = readiness(&run.world, &masters, &mut Budget::new(u64::MAX, &OneByOne));
+    for (master, readiness) in masters.iter().zip(found) {
+        if readiness.is_none_or(|it| it.is_fatal()) {
+            alarms.push(format!("{master:?} cannot fail over: {readiness:?}"));
+        }
+    }
+    alarms
+}
