@@ -195,9 +195,10 @@ impl Outage {
     /// Returns whether the service was back too briefly to end this outage. Between two pieces of
     /// work, however, a master serves all clients that have been waiting.
     fn goes_on_in(&self, next: &Outage) -> bool {
-        let is_work =
-            |outage: &Outage| outage.causes.iter().all(|(it, _)| it.reason == Reason::Busy);
-        next.span.from.since(self.span.to) < MIN_OUTAGE && !(is_work(self) && is_work(next))
+        let is_work = |(cause, _): &(Cause, Span)| cause.reason == Reason::Busy;
+        let mut first_causes = next.causes.iter().filter(|(_, span)| span.from == next.span.from);
+        let is_more_work = self.causes.iter().all(is_work) && first_causes.all(is_work);
+        next.span.from.since(self.span.to) < MIN_OUTAGE && !is_more_work
     }
 
     fn append(&mut self, next: Outage) {

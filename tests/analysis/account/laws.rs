@@ -1,12 +1,13 @@
 //! What must be true of every account, at every moment of its run.
 
 use engine::base::{Dur, Rng};
+use engine::check::ledger::LossCourse;
 use engine::check::{self, Run, Script};
 use engine::redis::tools::clients::ClientSpec;
 use engine::rerun::readiness::{Victim, readiness};
 use engine::rerun::{Budget, OneByOne};
 use engine::service::{MIN_OUTAGE, Outage, Reason};
-use engine::trace::{Event, Fact, Level};
+use engine::trace::{Event, Fact, HostId, Level};
 use engine::world::World;
 use engine::world::plan::Action;
 use engine::world::readings::Period;
@@ -147,6 +148,11 @@ fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
     let mut mistakes = Vec::new();
     for client in &account.writes.clients {
         let Some(gap) = client.gap_length() else { continue };
+        // A master that has been replaced, and still accepts writes, hides the outage from them.
+        let mut own = account.writes.losses.iter().filter(|lost| lost.client == Some(client.host));
+        if own.any(|lost| matches!(lost.loss.course, LossCourse::Stray { .. })) {
+            continue;
+        }
         for outage in &account.availability.outages {
             let down = longest_time_down(w, outage, client.host);
             if gap + slack < down {
@@ -160,7 +166,7 @@ fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
 }
 
 /// Returns for how long one master, to whose slots a client writes, has served none of them.
-fn longest_time_down(w: &World, outage: &Outage, client: engine::trace::HostId) -> Dur {
+fn longest_time_down(w: &World, outage: &Outage, client: HostId) -> Dur {
     let Some(affected) = outage.clients.get(&client) else { return Dur::ZERO };
     let writes_there = match w.client(client) {
         Some(own) if let Some(app) = own.app() => app.slots().any(|it| outage.slots.contains(it)),

@@ -10,10 +10,13 @@ use scenarios::Subject;
 
 fn assert_all(rule: &str, subjects: &[Subject], judge: impl Fn(&Subject) -> Vec<String> + Sync) {
     let named = |subject: &Subject| {
-        let mistakes = judge(subject).into_iter();
-        Vec::from_iter(mistakes.take(3).map(|mistake| format!("{}: {mistake}", subject.name)))
+        let mut mistakes = judge(subject);
+        mistakes.truncate(3);
+        let Subject { name, text, .. } = subject;
+        let text = text.as_deref().unwrap_or_default();
+        (!mistakes.is_empty()).then(|| format!("{name}: {}\n{text}", mistakes.join("\n")))
     };
-    let mistakes: Vec<String> = subjects.par_iter().flat_map(named).collect();
+    let mistakes: Vec<String> = subjects.par_iter().filter_map(named).collect();
     no_mistakes(rule, &mistakes);
 }
 

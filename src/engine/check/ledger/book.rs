@@ -34,6 +34,8 @@ pub struct Book {
     /// The hosts on which `redis-cli --cluster fix` is running. It changes the owner of a slot
     /// before it moves the keys, so until it ends, keys on any master count.
     fixing: BTreeSet<HostId>,
+    /// The owners whose host has come back without data, but not as the master of their slots.
+    erased: Vec<Process>,
     pub(super) records: BTreeMap<HostId, WriteRecord>,
     /// Shared with copies, of which the player makes several for each simulated second.
     pub(super) owner_changes: Arc<Vec<OwnerChange>>,
@@ -67,6 +69,7 @@ struct News {
     has_copied_master: bool,
     has_dropped_slots: bool,
     has_moved_node: bool,
+    has_started_server: bool,
     fixes_started: Vec<HostId>,
     tools_ended: Vec<HostId>,
 }
@@ -90,6 +93,9 @@ impl Book {
             self.apply_moves(w, &moves);
         }
         self.verify_late_writes(w);
+        if news.has_started_server {
+            self.note_erased_owners(w);
+        }
         // Writes are settled before `fix` closes a slot, and again before the owner has to have
         // all keys.
         let has_fixed = news.tools_ended.iter().any(|host| self.fixing.contains(host));
@@ -157,6 +163,7 @@ impl Book {
                 Fact::Command { text, .. } => news.may_have_deleted |= may_delete(text),
                 Fact::SyncDone => news.has_copied_master = true,
                 Fact::DirtySlotsDeleted { .. } => news.has_dropped_slots = true,
+                Fact::Ready { .. } => news.has_started_server = true,
                 Fact::Moved { .. } => news.has_moved_node = true,
                 Fact::ToolStarted { line } if is_fix(line) => news.fixes_started.push(e.host),
                 Fact::ToolEnded { .. } => news.tools_ended.push(e.host),
@@ -192,6 +199,7 @@ impl Book {
             self.apply_moves(w, &moves);
         }
         self.verify(w, Cause::Unexplained);
+        self.note_erased_owners(w);
         self.mark_erased_as_lost(w);
         self.closed_at = Some(EventCounts::of(w));
     }
@@ -397,15 +405,23 @@ impl Book {
         record.mark_lost(history, key, WriteRange { after: newest, last: acked }, loss);
     }
 
+    /// Remembers them, because such a host may later stop again, or copy other data.
+    fn note_erased_owners(&mut self, w: &World) {
+        for owner in self.owners.processes() {
+            let is_erased = !owner.is_running(w)
+                && w.server(owner.host).is_some_and(|server| !server.loading)
+                && w.db(owner.host).is_some_and(|db| db.total_keys() == 0);
+            if is_erased && !self.erased.contains(&owner) {
+                self.erased.push(owner);
+            }
+        }
+    }
+
     /// Returns the loss of a slot's writes if its owner was restarted without data, and no node has
     /// served the slot since.
     pub(super) fn erasure(&self, w: &World, slot: u16) -> Option<Loss> {
-        let owner = self.owners.owner_of(slot)?;
-        let is_erased = !owner.is_running(w)
-            && w.server(owner.host).is_some_and(|server| !server.loading)
-            && w.db(owner.host).is_some_and(|db| db.total_keys() == 0);
-        let course = LossCourse::Restart { master: owner.host };
-        is_erased.then(|| Loss::found(w, Cause::EmptyRestart, course))
+        let owner = self.owners.owner_of(slot).filter(|owner| self.erased.contains(owner))?;
+        Some(Loss::found(w, Cause::EmptyRestart, LossCourse::Restart { master: owner.host }))
     }
 
     /// Marks the unserved writes of erased slots as lost if no other node has them.
@@ -415,7 +431,9 @@ impl Book {
             for (key, register) in app.history.registers.iter() {
                 let Some(loss) = self.erasure(w, register.slot) else { continue };
                 let name = app.key(key);
-                let newest = copies(w, &name).map(|value| write_number(Some(value))).max();
+                let copies = copies(w, &name).map(|value| write_number(Some(value)));
+                // A stray master's later write says nothing about the earlier ones.
+                let newest = copies.filter(|&number| !record.is_lost(key, number)).max();
                 let missing = WriteRange { after: newest.unwrap_or(0), last: register.acked };
                 record.unserved -= record.mark_lost(&app.history, key, missing, loss);
             }

@@ -1,7 +1,7 @@
 //! The outcome of writes by clients that list each write. These are all clients but applications,
 //! which only number the writes to each key.
 
-use super::values::{copies, has_key, has_member, is_member};
+use super::values::{has_key, has_member};
 use super::{Book, Cause, Loss, LossCourse, clients};
 use crate::base::{NodeTime, SimTime};
 use crate::redis::tools::clients::{Client, ClientSpec, sentinel::SentinelClient};
@@ -43,14 +43,7 @@ impl Book {
             acked_at: at,
             acked_by: *node,
         };
-        let fate = self.fate_at_owner(w, &receipt, |data| has_member(data, key, i));
-        if matches!(fate, WriteFate::Unserved)
-            && let Some(loss) = self.erasure(w, write.slot)
-            && !copies(w, key.as_bytes()).any(|set| is_member(set, i))
-        {
-            return WriteFate::Lost(Loss { acked_by: w.last_host_at(*node), ..loss });
-        }
-        fate
+        self.fate_at_owner(w, &receipt, |data| has_member(data, key, i))
     }
 
     /// Like [`Book::fate`], for a Sentinel client.
@@ -81,8 +74,14 @@ impl Book {
             if w.db(owner.host).is_some_and(has_write) {
                 return WriteFate::Kept;
             }
-        } else if w.last_data(owner.host).is_none_or(has_write) {
-            return WriteFate::Unserved;
+        } else if w.last_data(owner.host).is_none_or(&has_write) {
+            let has_copy = || w.node_hosts().filter_map(|it| w.dataset(it).data).any(&has_write);
+            return match self.erasure(w, receipt.slot) {
+                Some(loss) if !has_copy() => {
+                    WriteFate::Lost(Loss { acked_by: w.last_host_at(receipt.acked_by), ..loss })
+                }
+                _ => WriteFate::Unserved,
+            };
         }
         WriteFate::Lost(self.loss_of_write(w, receipt))
     }

@@ -230,6 +230,10 @@ impl WriteRecord {
         }
     }
 
+    pub fn is_lost(&self, key: u32, number: u32) -> bool {
+        self.lost.get(&key).into_iter().flatten().any(|lost| lost.writes.contains(number))
+    }
+
     /// Returns the number of acknowledged writes to the key that are not lost.
     pub fn count_kept(&self, history: &History, key: u32) -> u64 {
         let losses = self.lost.get(&key).into_iter().flatten();

@@ -225,11 +225,13 @@ impl App {
     }
 
     pub(super) fn notable_gaps(&self, now: NodeTime) -> Vec<Gap> {
-        self.history.gaps.notable(self.overdue_writes(now), now)
+        self.history.gaps.notable(self.writes_in_flight(), now)
     }
 
-    pub(crate) fn writes_in_flight(&self) -> u64 {
-        self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight()).count() as u64
+    /// Returns the slot and the start of each write in flight.
+    pub(super) fn writes_in_flight(&self) -> impl Iterator<Item = (u16, NodeTime)> {
+        let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
+        writes.map(|lane| (lane.slot, lane.began))
     }
 
     /// Returns why the latest write to some shard has failed, or that one is overdue.
@@ -237,7 +239,7 @@ impl App {
         if !self.running {
             return None;
         }
-        let is_overdue = self.overdue_writes(now).next().is_some();
+        let is_overdue = self.writes_in_flight().any(|(_, began)| now.since(began) >= LONG_WAIT);
         match self.history.gaps.current_failure() {
             Some((at, _)) if is_overdue && now.since(at) > OUTDATED_FAILURE => {
                 Some(Setback::Waited)
@@ -251,13 +253,6 @@ impl App {
     pub(crate) fn is_clogged(&self, now: NodeTime) -> bool {
         let hangs = |lane: &Lane| lane.is_in_flight() && now.since(lane.began) >= LONG_WAIT;
         self.running && self.history.counts.dropped > 0 && self.lanes.iter().all(hangs)
-    }
-
-    /// Returns the slot and the start of each write that has been in flight for long.
-    pub(super) fn overdue_writes(&self, now: NodeTime) -> impl Iterator<Item = (u16, NodeTime)> {
-        let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
-        let overdue = writes.filter(move |lane| now.since(lane.began) >= LONG_WAIT);
-        overdue.map(|lane| (lane.slot, lane.began))
     }
 
     /// Stops sending new commands.

@@ -223,7 +223,7 @@ impl Client {
 
     pub(crate) fn writes_in_flight(&self) -> u64 {
         match &self.app {
-            Some(app) => app.writes_in_flight(),
+            Some(app) => app.writes_in_flight().count() as u64,
             None => self.writes.iter().filter(|write| write.done.is_none()).count() as u64,
         }
     }

@@ -390,12 +390,12 @@ impl App {
             self.history.gaps.record_setback(slot, setback, began, now);
         }
         // A new write can end a gap while the older ones still hang.
-        if ok && self.history.gaps.is_long_ago(slot, now) {
+        if ok && self.history.gaps.depends_on_waits(slot, now) {
             let gaps = &self.history.gaps;
             let shard = gaps.shard_of(slot);
-            let own = self.overdue_writes(now).filter(|&(other, _)| gaps.shard_of(other) == shard);
+            let own = self.writes_in_flight().filter(|&(other, _)| gaps.shard_of(other) == shard);
             if let Some(oldest) = own.map(|(_, began)| began).min() {
-                self.history.gaps.record_setback(slot, Setback::Waited, oldest, now);
+                self.history.gaps.record_wait(slot, oldest, now);
             }
         }
         self.history.gaps.record_result(slot, ok, began, now)

@@ -44,6 +44,14 @@ pub(super) struct Harm {
     pub at_risk: u64,
 }
 
+impl Harm {
+    pub fn add(&mut self, other: Harm) {
+        self.requests = self.requests + other.requests;
+        self.lost += other.lost;
+        self.at_risk += other.at_risk;
+    }
+}
+
 /// A stretch of time, and what it has cost.
 type HarmOverTime = (TimeRange, Harm);
 
@@ -237,9 +245,7 @@ fn join_harms(
                     || is_unbroken(TimeRange { from: last.to, to: time.from }) =>
             {
                 last.to = last.to.max(time.to);
-                sum.requests = sum.requests + harm.requests;
-                sum.lost += harm.lost;
-                sum.at_risk += harm.at_risk;
+                sum.add(harm);
             }
             _ => joined.push((time, harm)),
         }

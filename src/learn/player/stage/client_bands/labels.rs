@@ -65,8 +65,29 @@ impl Scene<'_> {
         for count in (1..parts.len()).rev() {
             forms.push(parts[..count].join(" · ") + " · …");
         }
-        forms.extend(parts.first().filter(|_| parts.len() > 1).cloned());
+        if let [worst, _, ..] = &parts[..] {
+            forms.extend([format!("{worst}…"), worst.clone()]);
+        }
         forms
+    }
+
+    /// Lets a lane's last band give the sums, if an earlier band has more counts than it may have
+    /// room for.
+    pub(super) fn add_sums(&self, band: &mut Band, clients: &[usize], episodes: &[Episode]) {
+        let mut sum = Harm::default();
+        let mut is_crowded = false;
+        for episode in episodes {
+            if let EpisodeKind::Harm(harm) = episode.kind {
+                sum.add(harm);
+                is_crowded |= self.harm_parts(clients, harm).len() > 1;
+            }
+        }
+        let calm = &band.label.forms[0];
+        if is_crowded && !calm.is_empty() {
+            let sums = self.harm_parts(clients, sum).join(", ");
+            let form = tr!(self.lang, "{calm} (in all: {sums})", "{calm}（合计：{sums}）");
+            band.label.forms.insert(0, form);
+        }
     }
 
     /// Returns each count with its word, the worst first. Requests of the kind that the lane is

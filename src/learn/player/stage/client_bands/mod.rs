@@ -63,8 +63,8 @@ impl Scene<'_> {
         self.bands_with_losses(clients, self.until_now(from, to), &losses, cue)
     }
 
-    /// Like [`Scene::client_bands`], with only those losses that the replacement of `victim` at
-    /// `promoted` has caused.
+    /// Like [`Scene::client_bands`], with the losses of the replacement of `victim` at `promoted`,
+    /// but not those of other failovers.
     pub(super) fn client_bands_of_failover(
         &self,
         clients: &[usize],
@@ -73,7 +73,8 @@ impl Scene<'_> {
         promoted: Option<SimTime>,
         cue: &Cue,
     ) -> Vec<Band> {
-        let losses = promoted.map_or(Vec::new(), |at| self.losses_of_failover(victim, at));
+        let mut losses = promoted.map_or(Vec::new(), |at| self.losses_of_failover(victim, at));
+        losses.extend(self.totals.losses.iter().filter(|lost| lost.replacement.is_none()));
         self.bands_with_losses(clients, self.until_now(time.start, time.end), &losses, cue)
     }
 
@@ -118,8 +119,9 @@ impl Scene<'_> {
     ) -> Vec<Band> {
         let mut bands = Vec::new();
         let mut calm_from = window.from;
-        for episode in self.episodes(clients, window, losses, cue) {
-            let mut band = self.describe_episode(clients, &episode);
+        let episodes = self.episodes(clients, window, losses, cue);
+        for episode in &episodes {
+            let mut band = self.describe_episode(clients, episode);
             if episode.time.from >= calm_from + MIN_CALM {
                 bands.push(self.calm_band(clients, calm_from, episode.time.from));
             } else if bands.is_empty() {
@@ -129,7 +131,9 @@ impl Scene<'_> {
             calm_from = if episode.is_open { window.to } else { episode.time.to };
         }
         if bands.is_empty() || window.to >= calm_from + MIN_CALM {
-            bands.push(self.calm_band(clients, calm_from, window.to));
+            let mut band = self.calm_band(clients, calm_from, window.to);
+            self.add_sums(&mut band, clients, &episodes);
+            bands.push(band);
         }
         bands
     }

@@ -11,6 +11,9 @@ use crate::base::{Dur, NodeTime};
 /// A client that has struggled for less than this is never stuck.
 pub(crate) const LONG_STRUGGLE: Dur = Dur::secs(2);
 
+/// A write that takes this long has found its shard out of service.
+const HELD_UP: Dur = Dur::ms(50);
+
 /// What kept a client from writing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Setback {
@@ -85,7 +88,7 @@ struct OpenGap {
     /// `None` before the first write.
     since: Option<NodeTime>,
     /// Whether the shard's slots have changed since then. It may now have few of the client's keys
-    /// or none, so the time until the client next tries it is no gap.
+    /// or none, so there is no gap unless a write fails or is held up.
     is_reshaped: bool,
     /// Whether the last write succeeded. `None` before the first one.
     ok: Option<bool>,
@@ -119,6 +122,17 @@ impl OpenGap {
             Setback::Failed
         };
         self.struggle = Some(Struggle { from, to, setback });
+    }
+
+    /// Notes a write that has been in flight since `began`.
+    fn note_wait(&mut self, began: NodeTime, now: NodeTime) {
+        if now.since(began) >= HELD_UP {
+            self.since.get_or_insert(began);
+            self.is_reshaped = false;
+        }
+        if now.since(began) >= LONG_WAIT {
+            self.note_setback(Setback::Waited, began, now);
+        }
     }
 
     /// Returns the gap so far. Dropped commands prolong the struggle of every shard.
@@ -195,10 +209,15 @@ impl Gaps {
         }
     }
 
-    /// Returns whether a write to the slot's shard can be overdue since its last success.
-    pub(crate) fn is_long_ago(&self, slot: u16, now: NodeTime) -> bool {
-        let since = self.shards.get(usize::from(self.shard_of(slot))).and_then(|open| open.since);
-        since.is_none_or(|since| now.since(since) >= LONG_WAIT)
+    /// Returns whether the writes in flight to the slot's shard can matter for its gap.
+    pub(crate) fn depends_on_waits(&self, slot: u16, now: NodeTime) -> bool {
+        let open = self.shards.get(usize::from(self.shard_of(slot))).copied().unwrap_or_default();
+        let limit = if open.is_reshaped { HELD_UP } else { LONG_WAIT };
+        open.since.is_none_or(|since| now.since(since) >= limit)
+    }
+
+    pub(crate) fn record_wait(&mut self, slot: u16, began: NodeTime, now: NodeTime) {
+        self.shard_mut(self.shard_of(slot)).note_wait(began, now);
     }
 
     /// Records what has held up a write that `began` earlier.
@@ -240,16 +259,16 @@ impl Gaps {
         Some((latest.last_setback_at, latest.last_setback.unwrap_or(Setback::Failed)))
     }
 
-    /// Returns the longest gap, those with a long struggle, and those that are not over. `overdue`
-    /// has the slot and the start of each write that has been in flight for long.
+    /// Returns the longest gap, those with a long struggle, and those that are not over. `waiting`
+    /// has the slot and the start of each write in flight.
     pub fn notable(
         &self,
-        overdue: impl Iterator<Item = (u16, NodeTime)>,
+        waiting: impl Iterator<Item = (u16, NodeTime)>,
         now: NodeTime,
     ) -> Vec<Gap> {
         let mut gaps = self.clone();
-        for (slot, began) in overdue {
-            gaps.record_setback(slot, Setback::Waited, began, now);
+        for (slot, began) in waiting {
+            gaps.record_wait(slot, began, now);
         }
         let mut all = gaps.struggles;
         all.extend(self.longest);

@@ -103,6 +103,12 @@ fn judge_lane(player: &Player, name: &str, run: &Outcome) {
     assert_eq!(sum_before(" lost", &labels), counts.lost, "losses of {name}: {labels:?}");
     assert_eq!(sum_before(" stale", &labels), counts.stale_reads, "{name}: {labels:?}");
     assert_eq!(sum_before(" dropped", &labels), requests.dropped, "{name}: {labels:?}");
+    let last = player.lane_with_sums(name).pop().unwrap_or_default();
+    if let Some((_, sums)) = last.split_once("in all:") {
+        for words in [" fail", " unconfirmed", " lost", " stale", " dropped"] {
+            assert_eq!(sum_before(words, &[sums.into()]), sum_before(words, &labels), "{last}");
+        }
+    }
     let scene = player.scene();
     let clients = scene.lane_clients();
     let bands = scene.client_bands(&clients, scene.formed_at(), player.now, &Cue::default());

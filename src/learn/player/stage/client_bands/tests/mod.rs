@@ -9,8 +9,14 @@ use crate::learn::player::stage::Cue;
 use crate::learn::player::stage::test_player::{Player, actions_of, parse, pick};
 
 impl Player {
-    /// Returns the longest label of each band of a client, over the whole run so far.
+    /// Returns the labels of [`Player::lane_with_sums`] without the sums.
     fn lane(&self, client: &str) -> Vec<String> {
+        let own = |label: &String| label.split(" (in all: ").next().map(String::from);
+        self.lane_with_sums(client).iter().filter_map(own).collect()
+    }
+
+    /// Returns the longest label of each band of a client, over the whole run so far.
+    fn lane_with_sums(&self, client: &str) -> Vec<String> {
         let scene = self.scene();
         let client = scene.host_named(client).expect(client);
         let bands = scene.client_bands(&[client], scene.formed_at(), self.now, &Cue::default());

@@ -238,3 +238,47 @@ fn no_lesson_is_healthy_while_a_master_refuses_or_a_client_fails() {
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
+
+#[test]
+fn the_last_band_has_the_counts_for_which_a_short_one_has_no_room() {
+    let mut player = Player::open("cluster/sandbox");
+    player.go(5000);
+    player.enter("restart n1");
+    player.go(20_000);
+    let lost = player.scene().totals.lost();
+    let failed = player.scene().totals.failed();
+    assert!(lost > 0 && failed > 0);
+    let sums = format!("ok (in all: {lost} lost, {failed} fail)");
+    assert_eq!(player.lane_with_sums("app").last(), Some(&sums));
+}
+
+#[test]
+fn a_client_that_has_never_written_waits_through_an_outage() {
+    let mut player = Player::of(&parse(
+        "[replication]\nreplicas = 2\n[sentinel]\ndown-after-milliseconds = 5000\n\
+         [[client]]\nname = 'app'\nkind = 'sentinel-writer'\n\
+         [[step]]\nat = '0s'\ndo.kill = 'n1'",
+    ));
+    player.go(12_000);
+    assert_eq!(player.lane("app"), ["requests wait", "ok"]);
+    let totals = player.scene().totals.clone();
+    assert!(totals.writes.longest_gap() >= totals.longest_outage().map(|it| it.length()));
+}
+
+#[test]
+fn a_late_write_stays_counted_and_the_caption_names_the_main_cause() {
+    let mut player = Player::open("cluster/sandbox");
+    player.go(5000);
+    player.enter("cut n1 app");
+    player.go(20_000);
+    player.enter("heal");
+    let mut counts = Vec::new();
+    for ms in [25_000, 40_000, 80_000] {
+        player.go(ms);
+        counts.push(player.scene().totals.lost());
+    }
+    assert!(counts[0] < counts[1] && counts[1] == counts[2], "{counts:?}");
+    player.go(40_000);
+    let main = format!("Lost: {} acknowledged writes, {} of them because", counts[1], counts[0]);
+    assert!(player.caption().contains(&main), "{}", player.caption());
+}
