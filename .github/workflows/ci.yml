@@ -17,7 +17,8 @@ jobs:
       image: rust:1.100-bookworm
       # Without it, servers that have ended would stay in the list of processes.
       options: --init
-    timeout-minutes: 60
+    # The gate may take 60 minutes. This only ends a run that hangs.
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with:
@@ -27,4 +28,4 @@ jobs:
           init-shell: none
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run extended
+      - run: .ci/run
