@@ -4,15 +4,15 @@ use std::fs;
 use std::process::{Child, Stdio};
 
 use super::{Lab, QUICK, ROWS, json, unwrapped};
+use crate::support::hang::eventually;
 use crate::support::program::{output, signal};
 
 /// Starts an experiment that never finishes, and waits until it has stored some trials.
 fn start_endless_experiment(lab: &Lab) -> Child {
     let mut command = lab.command("t.toml --trials 1000000 --threads 1 --out out");
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
-    while fs::read_to_string(lab.path(ROWS)).unwrap_or_default().lines().count() < 12 {
-        std::thread::sleep(std::time::Duration::from_millis(5));
-    }
+    let stored = || fs::read_to_string(lab.path(ROWS)).unwrap_or_default().lines().count();
+    assert!(eventually(|| stored() >= 12), "no trials are stored");
     child
 }
 

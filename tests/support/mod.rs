@@ -4,6 +4,7 @@ pub mod broken;
 mod cluster;
 pub mod english;
 pub mod files;
+pub mod hang;
 pub mod memory;
 pub mod program;
 pub mod random;

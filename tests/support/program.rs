@@ -4,6 +4,8 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use super::hang;
+
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_slotscope");
 
 /// Returns the program in `SLOTSCOPE_BIN`, or else the one that the tests were built with.
@@ -69,7 +71,8 @@ pub fn single_spaced(text: &str) -> String {
 
 /// Runs a command to its end.
 pub fn output(command: &mut Command) -> Output {
-    let out = command.output().expect("the command starts");
+    let name = format!("{command:?}");
+    let out = hang::guarded(&name, || command.output()).expect("the command starts");
     let text = |bytes| String::from_utf8(bytes).expect("the output is UTF-8");
     Output { code: out.status.code(), out: text(out.stdout), err: text(out.stderr) }
 }

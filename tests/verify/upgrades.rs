@@ -8,9 +8,9 @@ use std::fs::File;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command};
-use std::time::Duration;
 
 use super::virtual_time::{Server, servers};
+use crate::support::hang::eventually;
 use crate::support::program::{output, program};
 
 /// What becomes of a server that has been given the key `new`. A replica had the key `old`.
@@ -79,13 +79,9 @@ impl<'a> Process<'a> {
     }
 
     fn wait_until(&mut self, is_done: impl Fn(&mut Process<'_>) -> bool) {
-        for _ in 0..3000 {
-            if is_done(self) {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(10));
+        if !eventually(|| is_done(self)) {
+            panic!("{}", std::fs::read_to_string(self.home.join("log")).expect("a log"));
         }
-        panic!("{}", std::fs::read_to_string(self.home.join("log")).expect("a log"));
     }
 
     fn ask(&self, command: &str) -> String {

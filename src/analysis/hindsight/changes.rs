@@ -4,7 +4,7 @@
 use std::fmt;
 
 use crate::scenario::vary::{Setting, same_places_by_rule};
-use engine::base::Dur;
+use engine::base::{Bilingual, Dur, text};
 use engine::params::{AppendFsync, Config, MonitorConf};
 use engine::redis::rules::{Rules, Version};
 use engine::redis::tools::clients::{AppSpec, ClientSpec};
@@ -19,6 +19,8 @@ const TIMEOUT_FACTOR: u64 = 3;
 const TIMEOUT_STEP_MS: u64 = 100;
 /// No shorter timeout is tried.
 const MIN_TIMEOUT: Dur = Dur::ms(500);
+/// A master hands over this long before it is stopped, which is enough for sentinels too.
+const HANDOVER_LEAD: Dur = Dur::secs(3);
 const GIGABYTE: u64 = 1 << 30;
 
 #[derive(Clone, Debug)]
@@ -26,10 +28,15 @@ pub(crate) struct Change {
     pub settings: Vec<Setting>,
     /// The harm that it most likely reduces. This only decides what a small budget is spent on.
     pub aim: HarmKind,
+    /// What people see instead of settings that are hard to read.
+    pub title: Option<Bilingual>,
 }
 
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(title) = &self.title {
+            return title.fmt(f);
+        }
         f.write_str(&Vec::from_iter(self.settings.iter().map(ToString::to_string)).join(" "))
     }
 }
@@ -56,7 +63,7 @@ impl Changes {
     }
 
     fn add_together(&mut self, settings: Vec<Setting>, aim: HarmKind) {
-        self.list.push(Change { settings, aim });
+        self.list.push(Change { settings, aim, title: None });
     }
 }
 
@@ -99,6 +106,7 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     }
     changes.add_for_durability(conf, replicas);
     changes.add_for_rolling_restarts(&file);
+    changes.add_for_planned_stops(&file, plan, server);
     changes.add_for_synchronisation(conf);
     changes.add_version(&servers);
     if lists_both_sides(&file) {
@@ -133,6 +141,17 @@ fn client_tables<'a>(file: &toml::Table, plan: &'a Plan) -> Vec<(String, &'a Cli
         first += table.get("count").and_then(toml::Value::as_integer).unwrap_or(1) as usize;
     }
     found
+}
+
+/// Returns the command with which a master hands over, as the keys of `do.command`.
+fn handover_command(plan: &Plan, master: &NodeSpec) -> Option<String> {
+    if master.conf.cluster_enabled {
+        return Some(format!(r#"node="replica of {}",run="CLUSTER FAILOVER""#, master.name));
+    }
+    let sentinel = plan.nodes.iter().find(|node| node.sentinel.is_some())?;
+    let [group] = &sentinel.sentinel.as_ref()?.masters[..] else { return None };
+    let is_master = master.sentinel.is_none() && master.conf.replicaof.is_none();
+    is_master.then(|| format!(r#"node="{}",run="SENTINEL FAILOVER {}""#, sentinel.name, group.name))
 }
 
 /// Returns whether a fault of the network lists the nodes on its far side.
@@ -197,9 +216,6 @@ impl Changes {
         }
         if app.rules.timeout.is_none_or(|timeout| timeout > Dur::secs(1)) {
             self.add("client.timeout", "1s", StuckClient);
-        }
-        if app.rules.name != "plain" && app.endpoint.is_none() {
-            self.add("client.library", "plain", StuckClient);
         }
     }
 
@@ -270,6 +286,29 @@ impl Changes {
             if options.get("ready") == Some(&"ping".into()) {
                 self.add(&format!("{key}.ready"), "in-sync", Downtime);
             }
+        }
+    }
+
+    /// Adds the ways to replace a master before SIGTERM ends it.
+    fn add_for_planned_stops(&mut self, file: &toml::Table, plan: &Plan, server: &NodeSpec) {
+        let has_stops = actions(file, "stop").chain(actions(file, "rolling-restart")).count() > 0;
+        let can_hand_over = server.conf.cluster_enabled && server.rules.replication.hands_over;
+        if has_stops && can_hand_over && !server.conf.shutdown_on_sigterm.contains("failover") {
+            self.add("shutdown-on-sigterm", "failover", Downtime);
+        }
+        let Some(steps) = file.get("step").and_then(toml::Value::as_array) else { return };
+        for (index, victim) in actions(file, "stop") {
+            let at = steps[index].get("at").and_then(|at| Dur::parse(at.as_str()?).ok());
+            let node = plan.nodes.iter().find(|node| victim.as_str() == Some(&node.name));
+            let (Some(at), Some(node)) = (at, node) else { continue };
+            let Some(command) = handover_command(plan, node) else { continue };
+            let before = at.saturating_sub(HANDOVER_LEAD);
+            let step = format!(r#"{{at="{before}",do.command={{{command}}}}}"#);
+            self.list.push(Change {
+                settings: vec![setting(&format!("step.{}", steps.len()), step)],
+                aim: Downtime,
+                title: Some(text!("{} hands over first", "{} 先移交主节点角色", node.name)),
+            });
         }
     }
 

@@ -1,9 +1,13 @@
 //! Finds the harms that a change adds, from runs with and without it.
 
 use engine::base::Dur;
-use engine::rerun::drills::StandardFault;
+use engine::rerun::drills::{PAUSE, StandardFault};
 use engine::rerun::gain::{Differences, is_reduced};
+use engine::rerun::judging::{self, Losses};
 use engine::rerun::{Amount, Harm, HarmKind};
+
+/// Fewer additional failed requests are no drawback.
+const NOTABLE_FAILURES: u64 = 20;
 
 /// A harm that grows with a change.
 #[derive(Clone, Copy, Debug)]
@@ -25,6 +29,16 @@ pub(super) enum Occasion {
     /// A master freezes for this long, which only a shortened timeout takes for a failure.
     Pause(Dur),
     Drill(&'static StandardFault),
+}
+
+impl Occasion {
+    fn fault(self) -> Option<&'static StandardFault> {
+        match self {
+            Occasion::Drill(fault) => Some(fault),
+            Occasion::Pause(_) => Some(&PAUSE),
+            Occasion::OwnSeed | Occasion::OtherSeeds | Occasion::OtherClients => None,
+        }
+    }
 }
 
 /// The harms without and with a change, seed by seed.
@@ -80,7 +94,10 @@ impl PairedRuns<'_> {
         let mut rises = Vec::new();
         for kind in self.kinds() {
             let (before, after) = self.amounts(kind)[0];
-            if after.is_notable && is_reduced(after, before) {
+            let is_notable = after.is_notable
+                || kind == HarmKind::FailedRequests
+                    && after.value >= before.value + NOTABLE_FAILURES;
+            if is_notable && is_reduced(after, before) {
                 rises.push(Drawback { kind, before, after, occasion: self.occasion });
             }
         }
@@ -90,24 +107,40 @@ impl PairedRuns<'_> {
     /// Returns the kinds of harm that can be a drawback, the worst first.
     fn kinds(&self) -> impl Iterator<Item = HarmKind> {
         HarmKind::ALL.into_iter().filter(|&kind| match kind {
+            _ if !judging::counts(kind, self.occasion.fault()) => false,
+            HarmKind::LostWrites if self.has_only_more_to_lose() => false,
             // A shorter outage can have more slots down on average, and be no worse for that. It
             // can also leave a client waiting as long as before, which then counts as stuck.
             HarmKind::Slots => false,
             HarmKind::StuckClient if self.shortens_outage() => false,
             // Nothing is worse than a client that stays stuck anyway.
             HarmKind::StuckClient if self.before.iter().all(|it| it.amount(kind).is_open) => false,
-            HarmKind::Failovers => match self.occasion {
-                Occasion::Drill(fault) => fault.is_brief,
-                other => matches!(other, Occasion::Pause(_)),
-            },
+            // A longer outage says the same, and a count that is still growing may get as high.
+            HarmKind::FailedRequests => {
+                !self.lengthens_outage() && !self.before.iter().any(|it| it.amount(kind).is_open)
+            }
+            HarmKind::Failovers => true,
             // Latency leaves out the requests that fail, so the same ones have to succeed.
             HarmKind::Latency => {
-                let mut downtimes = self.amounts(HarmKind::Downtime).into_iter();
-                self.gain != Some(HarmKind::StuckClient)
-                    && !downtimes.any(|(before, after)| is_reduced(after, before))
+                self.gain != Some(HarmKind::StuckClient) && !self.lengthens_outage()
             }
             _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
         })
+    }
+
+    fn has_only_more_to_lose(&self) -> bool {
+        let pairs = self.before.len().min(self.after.len());
+        let losses = |harms: &[Harm]| {
+            let sum = |kind| harms[..pairs].iter().map(|harm| harm.amount(kind).value).sum();
+            Losses { writes: sum(HarmKind::LostWrites), downtime: sum(HarmKind::Downtime) }
+        };
+        let fault = self.occasion.fault();
+        judging::has_only_more_to_lose(fault, losses(self.after), losses(self.before))
+    }
+
+    fn lengthens_outage(&self) -> bool {
+        let pairs = self.amounts(HarmKind::Downtime);
+        pairs.into_iter().any(|(before, after)| is_reduced(after, before))
     }
 
     fn shortens_outage(&self) -> bool {
@@ -121,6 +154,7 @@ impl PairedRuns<'_> {
         let scale = match kind {
             HarmKind::LostWrites if self.before.iter().any(|it| it.amount(kind).is_notable) => 20,
             HarmKind::Downtime | HarmKind::StuckClient | HarmKind::OutOfSync => Dur::secs(5).0,
+            HarmKind::FailedRequests => 10 * NOTABLE_FAILURES,
             HarmKind::Latency => Dur::ms(1).0,
             _ => 1,
         };

@@ -9,13 +9,18 @@ use engine::rerun::{Amount, HarmKind, Rerun};
 
 const NOTABLE_GAP_CHANGE: Dur = Dur::secs(2);
 
-/// Returns the downtime, the lost writes and the longest gap.
-pub(crate) fn figures(run: &Rerun) -> [Amount; 3] {
+/// Returns the downtime, the lost writes, the longest gap and the failed requests.
+pub(crate) fn figures(run: &Rerun) -> [Amount; 4] {
     let downtime = run.harm.amount(HarmKind::Downtime);
     let is_stuck = run.longest_gap.is_none() || run.harm.amount(HarmKind::StuckClient).is_open;
     let is_open = downtime.is_open || is_stuck;
     let gap = Amount { is_open, ..Amount::plain(run.longest_gap.unwrap_or_default().0) };
-    [downtime, run.harm.amount(HarmKind::LostWrites), gap]
+    [
+        downtime,
+        run.harm.amount(HarmKind::LostWrites),
+        gap,
+        run.harm.amount(HarmKind::FailedRequests),
+    ]
 }
 
 pub(crate) fn differ(old: Amount, new: Amount) -> bool {
@@ -82,6 +87,9 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
             let [old, new] = [old, new].map(|gap| amount_text(kind, gap));
             tr!("Longest gap: {new}, not {old}", "最长中断：{new}（原为 {old}）")
         }
+        HarmKind::FailedRequests => {
+            tr!("Failed requests: {new}, not {old}", "失败的请求：{new}（原为 {old}）")
+        }
         HarmKind::OutOfSync => tr!(
             "A replica is out of sync for {new}, not {old}",
             "从节点不同步的时间：{new}（原为 {old}）"
@@ -131,6 +139,10 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
         HarmKind::StuckClient => {
             tr!("a client is stuck for {new}, not {old}", "客户端卡住 {new}（原为 {old}）")
         }
+        HarmKind::FailedRequests => {
+            let failed = counted(after.value as usize, "failed request", "个请求");
+            tr!("{failed}, not {old}", "{failed}失败（原为 {old}）")
+        }
         HarmKind::OutOfSync => tr!("a replica is out of sync for {new}", "从节点 {new} 不同步"),
         HarmKind::Failovers => tr!("a needless failover", "多一次不必要的故障转移"),
         HarmKind::Latency => {
@@ -155,7 +167,9 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
 
 pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {
     let text = match kind {
-        HarmKind::LostData | HarmKind::LostWrites | HarmKind::Slots => grouped(amount.value),
+        HarmKind::LostData | HarmKind::LostWrites | HarmKind::FailedRequests | HarmKind::Slots => {
+            grouped(amount.value)
+        }
         _ => Dur(amount.value).readable(),
     };
     if amount.is_open { format!("≥{text}") } else { text }

@@ -2,7 +2,7 @@
 
 use crate::analysis::hindsight::words::{amount_text, comparison, drawback_sentences};
 use crate::analysis::hindsight::words::{figures, gain_text, hidden_gap};
-use crate::analysis::hindsight::{Change, Hindsight};
+use crate::analysis::hindsight::{Change, Help, Hindsight};
 use crate::support::files::shell_quote;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::tr;
@@ -11,20 +11,50 @@ use engine::rerun::{Amount, Evidence, HarmKind, Rerun};
 
 const MAX_CHANGE_WIDTH: usize = 40;
 
-/// Adds at most `max_rows` changes that made a difference, and one line for all others.
+/// Adds at most `max_rows` changes that helped, and a line for all others, which `-v` lists. With
+/// no room for a row, sentences describe the first change.
 pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
-    let Hindsight { original, helps, others, .. } = hindsight;
+    let Hindsight { helps, others, .. } = hindsight;
     if hindsight.tried() == 0 && !report.is_verbose() {
         return;
     }
-    let mut table = Table::new([
+    report.blank();
+    if report.is_verbose() {
+        if !helps.is_empty() || !others.is_empty() {
+            add_table(report, hindsight, helps);
+        }
+        return add_lists_of_changes(report, hindsight);
+    }
+    let Some(first) = helps.first() else {
+        let tried = counted(hindsight.tried(), "change", "项改动");
+        return report.text(tr!(
+            "Reruns with {tried} confirmed no gain. -v lists them.",
+            "重跑时试了 {tried}，没有一项被证实有效。-v 会列出它们。"
+        ));
+    };
+    if max_rows == 0 {
+        return add_in_words(report, hindsight, first);
+    }
+    let (shown, hidden) = helps.split_at(max_rows.min(helps.len()));
+    add_table(report, hindsight, shown);
+    add_remaining_changes(report, hindsight, hidden);
+}
+
+fn add_table(report: &mut Report, hindsight: &Hindsight, helps: &[Help]) {
+    let original = &hindsight.original;
+    let mut columns = vec![
         Column::fixed(tr!("change (--set)", "改动（--set）")),
         Column::right(tr!("downtime", "累计不可用")),
         Column::right(tr!("lost writes", "丢失写入")),
         Column::right(tr!("longest gap", "最长中断")),
-    ]);
+    ];
+    if is_measured(original, HarmKind::FailedRequests) {
+        columns.push(Column::right(tr!("failed requests", "失败请求")));
+    }
+    let mut table = Table::new(columns);
     table.row(row(Cell::new(Tone::Dim, tr!("none", "无")), original, original));
-    for help in helps.iter().take(max_rows) {
+    let most_drawbacks = if report.is_verbose() { usize::MAX } else { 1 };
+    for help in helps {
         add_change(&mut table, Tone::Accent, &help.change, &help.run, original);
         let has_same_gap = !is_reduced(figures(original)[2], figures(&help.run)[2]);
         if !has_column(help.gain, &[original, &help.run])
@@ -32,48 +62,77 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
         {
             table.note(tr!("{}.", "{}。", gain_text(hindsight, help)));
         }
-        let most = if report.is_verbose() { usize::MAX } else { 1 };
-        for sentence in drawback_sentences(hindsight, help).into_iter().take(most) {
+        for sentence in drawback_sentences(hindsight, help).into_iter().take(most_drawbacks) {
             table.note(sentence);
         }
     }
-    if !others.is_empty() && max_rows > helps.len() {
-        let caveat = tr!("No gain confirmed by other seeds:", "其他种子未证实有效：");
-        table.row([Cell::new(Tone::Dim, caveat)]);
+    if report.is_verbose() {
+        add_rows_of_others(&mut table, hindsight);
     }
-    for (change, run, rise) in others.iter().take(max_rows.saturating_sub(helps.len())) {
-        add_change(&mut table, Tone::Plain, change, run, original);
-        if let Some(kind) = rise.filter(|&kind| !has_column(kind, &[run])) {
-            table.note(tr!("{}.", "{}。", comparison(kind, original, run)));
+    report.heading(tr!(
+        "What would have helped? The same run, with one change at a time:",
+        "哪些改动有用？同样的运行，每次只改一项："
+    ));
+    report.table(table);
+}
+
+/// Adds the changes that did not help, but moved a figure.
+fn add_rows_of_others(table: &mut Table, hindsight: &Hindsight) {
+    let original = &hindsight.original;
+    let (harmful, unconfirmed): (Vec<_>, Vec<_>) =
+        hindsight.others.iter().partition(|(_, run, rise)| {
+            let mut pairs = figures(original).into_iter().zip(figures(run));
+            rise.is_some() || pairs.any(|(old, new)| is_reduced(new, old))
+        });
+    let groups = [
+        (tr!("No gain confirmed by other seeds:", "其他种子未证实有效："), unconfirmed),
+        (tr!("Something got worse:", "有的方面变差了："), harmful),
+    ];
+    for (title, group) in groups {
+        if !group.is_empty() {
+            table.row([Cell::new(Tone::Dim, title)]);
+        }
+        for (change, run, rise) in group {
+            add_change(table, Tone::Plain, change, run, original);
+            if let Some(kind) = rise.filter(|&kind| !has_column(kind, &[run])) {
+                table.note(tr!("{}.", "{}。", comparison(kind, original, run)));
+            }
         }
     }
-    let rows = helps.len() + others.len();
-    let hidden = rows.saturating_sub(max_rows);
-    report.blank();
-    if hidden == rows && !helps.is_empty() {
-        let helps = counted(helps.len(), "change", "项改动");
-        return report.text(tr!("{helps} would have helped: see -v.", "有 {helps}有用，见 -v。"));
+}
+
+fn add_in_words(report: &mut Report, hindsight: &Hindsight, help: &Help) {
+    let change = settings(&help.change).join(" ");
+    let gain = gain_text(hindsight, help);
+    let drawback = drawback_sentences(hindsight, help).swap_remove(0);
+    let mut text = tr!(
+        "`{change}` would have helped. {gain}. {drawback}",
+        "`{change}` 有用：{gain}。{drawback}"
+    );
+    if hindsight.helps.len() > 1 {
+        let more = hindsight.helps.len() - 1;
+        text = tr!("{text} -v has {more} more.", "{text}-v 另有 {more} 项。");
     }
-    if hidden < rows {
-        report.heading(tr!(
-            "What would have helped? The same run, with one change at a time:",
-            "哪些改动有用？同样的运行，每次只改一项："
-        ));
-        report.table(table);
-    }
-    add_other_changes(report, hindsight, hidden);
+    report.text(text);
 }
 
 /// The settings that do not fit into the first cell follow below it.
 fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun, original: &Rerun) {
     let mut settings = settings(change).into_iter().peekable();
-    let mut cell = settings.next().unwrap_or_default();
-    while let Some(next) = settings.next_if(|next| cell.len() + next.len() < MAX_CHANGE_WIDTH) {
-        cell = format!("{cell} {next}");
+    let mut cell;
+    if let Some(title) = &change.title {
+        cell = title.to_string();
+    } else {
+        cell = settings.next().unwrap_or_default();
+        while let Some(next) = settings.next_if(|next| cell.len() + next.len() < MAX_CHANGE_WIDTH) {
+            cell = format!("{cell} {next}");
+        }
     }
     table.row(row(Cell::new(tone, cell), run, original));
     let rest = Vec::from_iter(settings).join(" ");
-    if !rest.is_empty() {
+    if change.title.is_some() {
+        table.note(tr!("This row sets {rest}.", "这一行设置了 {rest}。"));
+    } else if !rest.is_empty() {
         table.note(tr!("This row also sets {rest}.", "这一行还设置了 {rest}。"));
     }
     if let Some(gap) = hidden_gap(original, run) {
@@ -81,66 +140,77 @@ fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun, origi
     }
 }
 
-fn row(change: Cell, run: &Rerun, original: &Rerun) -> [Cell; 4] {
-    let [downtime, lost, gap] = figures(run);
-    let [old_downtime, _, old_gap] = figures(original);
+fn row(change: Cell, run: &Rerun, original: &Rerun) -> Vec<Cell> {
+    let [downtime, lost, gap, failed] = figures(run);
+    let [old_downtime, _, old_gap, old_failed] = figures(original);
     // Runs give up at different times, so two figures that are still growing would not compare.
-    let time = |new: Amount, old: Amount| {
+    let cell = |kind, new: Amount, old: Amount| {
         if new.is_open && old.is_open {
             Cell::from(tr!("ongoing", "未恢复"))
         } else {
-            amount_text(HarmKind::Downtime, new).into()
+            amount_text(kind, new).into()
         }
     };
-    let downtime = time(downtime, old_downtime);
-    if matches!(run.harm.evidence(HarmKind::LostWrites), Evidence::NotMeasured(_)) {
-        return [change, downtime, Cell::default(), Cell::default()];
+    let mut cells = vec![change, cell(HarmKind::Downtime, downtime, old_downtime)];
+    if is_measured(run, HarmKind::LostWrites) {
+        cells.push(amount_text(HarmKind::LostWrites, lost).into());
+        cells.push(cell(HarmKind::StuckClient, gap, old_gap));
+    } else {
+        cells.extend([Cell::default(), Cell::default()]);
     }
-    [change, downtime, amount_text(HarmKind::LostWrites, lost).into(), time(gap, old_gap)]
+    if is_measured(original, HarmKind::FailedRequests) {
+        cells.push(cell(HarmKind::FailedRequests, failed, old_failed));
+    }
+    cells
+}
+
+fn is_measured(run: &Rerun, kind: HarmKind) -> bool {
+    !matches!(run.harm.evidence(kind), Evidence::NotMeasured(_))
 }
 
 /// Returns whether the figures of these runs show a difference in this harm.
 fn has_column(kind: HarmKind, runs: &[&Rerun]) -> bool {
     match kind {
         HarmKind::NoRecovery => runs.iter().any(|run| run.harm.amount(HarmKind::Downtime).is_open),
-        _ => matches!(kind, HarmKind::LostWrites | HarmKind::Downtime | HarmKind::StuckClient),
+        HarmKind::LostWrites
+        | HarmKind::Downtime
+        | HarmKind::StuckClient
+        | HarmKind::FailedRequests => true,
+        _ => false,
     }
 }
 
-fn add_other_changes(report: &mut Report, hindsight: &Hindsight, hidden_rows: usize) {
+/// Lists the changes that have no row.
+fn add_lists_of_changes(report: &mut Report, hindsight: &Hindsight) {
     let Hindsight { without_effect, incomparable, untried, .. } = hindsight;
-    if report.is_verbose() {
-        let lists = [
-            (tr!("About the same figures", "数字相差不大"), without_effect),
-            (tr!("Not comparable, because the faults differ", "故障不同，无法比较"), incomparable),
-            (tr!("Not tried", "没有试"), untried),
-        ];
-        for (title, changes) in lists.iter().filter(|(_, changes)| !changes.is_empty()) {
-            let changes =
-                Vec::from_iter(changes.iter().map(|it| settings(it).join(" "))).join(", ");
-            report.item(tr!("{title}: {changes}", "{title}：{changes}"));
-        }
-        return;
+    let lists = [
+        (tr!("About the same figures", "数字相差不大"), without_effect),
+        (tr!("Not comparable, because the faults differ", "故障不同，无法比较"), incomparable),
+        (tr!("Not tried", "没有试"), untried),
+    ];
+    for (title, changes) in lists.iter().filter(|(_, changes)| !changes.is_empty()) {
+        let changes = Vec::from_iter(changes.iter().map(|it| settings(it).join(" "))).join(", ");
+        report.item(tr!("{title}: {changes}", "{title}：{changes}"));
     }
-    let same = counted(without_effect.len(), "change", "项改动");
-    let rows = counted(hidden_rows, "more row", "行");
-    if hindsight.helps.is_empty() && hidden_rows == hindsight.others.len() {
-        let tried = counted(hindsight.tried(), "change", "项改动");
-        report.text(tr!(
-            "Reruns with {tried} confirmed no gain. -v lists them.",
-            "重跑时试了 {tried}，没有一项被证实有效。-v 会列出它们。"
-        ));
-    } else if hidden_rows > 0 {
-        report.item(tr!(
-            "-v has {rows}, and {same} that left these figures about the same.",
-            "-v 另有 {rows}，以及数字相差不大的 {same}。"
-        ));
-    } else if !without_effect.is_empty() {
-        report.item(tr!(
-            "{same} left these figures about the same: -v lists them.",
-            "另有 {same}的数字相差不大，见 -v。"
-        ));
-    }
+}
+
+/// Counts the changes that only `-v` has.
+fn add_remaining_changes(report: &mut Report, hindsight: &Hindsight, hidden_helps: &[Help]) {
+    let useless = hindsight.others.len() + hindsight.without_effect.len();
+    let helps = counted(hidden_helps.len(), "more change", "项改动");
+    let others = counted(useless, "other change", "项改动");
+    report.item(match (hidden_helps.len(), useless) {
+        (0, 0) => return,
+        (0, _) => tr!(
+            "{others} did nothing, or did harm: -v lists them.",
+            "另有 {others}没有用或者有害，见 -v。"
+        ),
+        (_, 0) => tr!("-v has {helps} that helped.", "-v 另有 {helps}有用。"),
+        _ => tr!(
+            "-v has {helps} that helped, and {useless} that did nothing or did harm.",
+            "-v 另有 {helps}有用，{others}没有用或者有害。"
+        ),
+    });
 }
 
 fn settings(change: &Change) -> Vec<String> {

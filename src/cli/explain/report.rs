@@ -60,7 +60,7 @@ pub(super) fn with_findings(
     story: &Report,
 ) -> Report {
     let hindsight = found.reruns.as_ref().and_then(|reruns| reruns.hindsight.as_ref());
-    let mut max_rows = hindsight.map_or(0, |it| it.helps.len() + it.others.len());
+    let mut max_rows = hindsight.map_or(0, |it| it.helps.len());
     let mut plan = PlanSize::Steps;
     loop {
         let mut report = story.clone();
@@ -84,7 +84,10 @@ pub(super) fn with_findings(
         add_footer(&mut report, args, run, summary, found);
         if report.is_verbose() || report.height() <= MAX_LINES {
             return report;
-        } else if plan == PlanSize::Sentence {
+        }
+        // The last row of the table matters more than the footer.
+        let saves_table = max_rows == 1 && without_footer.height() <= MAX_LINES;
+        if saves_table || plan == PlanSize::Sentence {
             return without_footer;
         }
         if max_rows > 0 {

@@ -117,7 +117,7 @@ impl Reruns {
         if names.len() > 1 {
             who = tr!("one of {who}", "{who} 之一");
         }
-        let outcome = outcome_text(w, worst);
+        let outcome = outcome_text(worst);
         report.text(tr!("If {who} died now, {outcome}.", "如果 {who} 现在宕机，{outcome}。"));
     }
 
@@ -143,7 +143,7 @@ impl Reruns {
         let mut untried = Vec::new();
         for (victim, answer) in &self.readiness {
             match answer {
-                Some(answer) => table.row([victim_name(w, victim), outcome_text(w, *answer)]),
+                Some(answer) => table.row([victim_name(w, victim), outcome_text(*answer)]),
                 None => untried.push(victim_name(w, victim)),
             }
         }
@@ -180,20 +180,23 @@ pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
     }
 }
 
-fn outcome_text(w: &World, readiness: Readiness) -> String {
+fn outcome_text(readiness: Readiness) -> String {
     match readiness {
         Readiness::Ready { downtime: Dur::ZERO } => tr!("writes would go on", "写入不受影响"),
         Readiness::Ready { downtime } => {
             let time = downtime.readable();
-            tr!("writes would be back after {time}, with the data", "{time} 后写入恢复，数据完整")
+            tr!(
+                "writes would be back after {time}, on a replica in sync",
+                "{time} 后写入恢复，由已同步的从节点接替"
+            )
         }
         Readiness::NoNewClients { .. } => NO_NEW_CLIENTS.to_string(),
         Readiness::LosesData { .. } => {
             tr!("its successor would lack some or all of its writes", "接替者会缺少部分或全部写入")
         }
-        Readiness::NoRecovery if w.apps().any(|app| app.spec().wait.is_some()) => tr!(
-            "writes would keep failing, at least those with WAIT",
-            "至少带 WAIT 的写入会一直失败"
+        Readiness::WaitFails => tr!(
+            "its successor would have too few replicas for WAIT",
+            "接替者的从节点不够，WAIT 会一直失败"
         ),
         Readiness::NoRecovery => tr!("writes would not come back", "写入将无法恢复"),
     }

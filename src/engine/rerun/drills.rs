@@ -34,7 +34,7 @@ pub struct StandardFault {
     /// Whether it is better to wait for its end than to fail over.
     pub is_brief: bool,
     /// Whether it needs two independent failures, so that only grave harms count.
-    pub is_rare: bool,
+    pub(super) is_rare: bool,
     suits: fn(&Plan) -> bool,
 }
 

@@ -25,6 +25,9 @@ pub enum HarmKind {
     Downtime,
     /// The time for which the worst of the stuck clients could not write, in µs.
     StuckClient,
+    /// The number of requests that were refused, timed out or were dropped. Every outage has some,
+    /// so they are never notable in themselves.
+    FailedRequests,
     /// The longest time for which a replica gave no protection, in µs.
     OutOfSync,
     /// The number of slots that stay down, or else their mean during the outages.
@@ -36,12 +39,13 @@ pub enum HarmKind {
 }
 
 impl HarmKind {
-    pub const ALL: [HarmKind; 9] = [
+    pub const ALL: [HarmKind; 10] = [
         HarmKind::NoRecovery,
         HarmKind::LostData,
         HarmKind::LostWrites,
         HarmKind::Downtime,
         HarmKind::StuckClient,
+        HarmKind::FailedRequests,
         HarmKind::OutOfSync,
         HarmKind::Slots,
         HarmKind::Failovers,
@@ -78,6 +82,7 @@ pub struct Harm {
     /// In the order of [`HarmKind::ALL`].
     amounts: [Amount; HarmKind::ALL.len()],
     has_writer: bool,
+    has_app: bool,
 }
 
 impl Harm {
@@ -93,6 +98,7 @@ impl Harm {
         let is_endless = is_down || are_writes_unconfirmed(w);
         let lost_keys = book.lost_data(w).iter().map(|lost| lost.keys).sum();
         let writes = ledger(w, book, None);
+        let stuck = stuck_time(w, &availability);
         let amounts = HarmKind::ALL.map(|kind| match kind {
             HarmKind::NoRecovery => {
                 Amount { value: 0, is_open: is_endless, is_notable: is_endless }
@@ -102,13 +108,18 @@ impl Harm {
             HarmKind::Downtime => {
                 Amount { value: downtime.0, is_open: is_down, is_notable: is_long }
             }
-            HarmKind::StuckClient => stuck_time(w, &availability),
+            HarmKind::StuckClient => stuck,
+            HarmKind::FailedRequests => {
+                let failed = failed_requests(w);
+                let is_open = failed > 0 && (is_endless || stuck.is_open);
+                Amount { is_open, ..Amount::plain(failed) }
+            }
             HarmKind::OutOfSync => time_out_of_sync(w),
             HarmKind::Slots => Amount { is_notable: is_long, ..Amount::plain(slots) },
             HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
             HarmKind::Latency => Amount::plain(median_latency(w).0),
         });
-        Harm { amounts, has_writer: writes.sent > 0 }
+        Harm { amounts, has_writer: writes.sent > 0, has_app: w.apps().next().is_some() }
     }
 
     /// Returns how much of a harm was seen. Zero does not say that it was looked for.
@@ -118,10 +129,14 @@ impl Harm {
 
     pub fn evidence(&self, kind: HarmKind) -> Evidence<Amount> {
         let amount = self.amount(kind);
-        let needs_writer = matches!(kind, HarmKind::LostWrites | HarmKind::StuckClient);
+        let is_watched = match kind {
+            HarmKind::LostWrites | HarmKind::StuckClient => self.has_writer,
+            HarmKind::FailedRequests => self.has_app,
+            _ => true,
+        };
         if amount.weight() > 0 {
             Evidence::Seen(amount)
-        } else if needs_writer && !self.has_writer {
+        } else if !is_watched {
             Evidence::NotMeasured(BlindSpot::NoWriter)
         } else {
             Evidence::Absent
@@ -143,6 +158,10 @@ fn lost_writes(lost: u64, service: &Service, length: RunLength) -> Amount {
 fn stuck_time(w: &World, availability: &Availability) -> Amount {
     let Some(&worst) = availability.stuck_clients(w).first() else { return Amount::default() };
     Amount { value: worst.span.length().0, is_open: !worst.span.is_over, is_notable: true }
+}
+
+fn failed_requests(w: &World) -> u64 {
+    w.apps().map(|app| app.history.failures()).sum()
 }
 
 fn time_out_of_sync(w: &World) -> Amount {

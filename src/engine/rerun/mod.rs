@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | What would the run have cost with another plan? | [`Repeat`] |
 //! | Is that less than before, or only chance? | `gain` |
+//! | Does a harm that grows count against a change? | `judging` |
 //! | What happens if I do this now? | [`Branch`] |
 //! | Which faults should any deployment be tried with? | `drills` |
 //! | Would it survive the loss of a master, host or zone? | `readiness` |
@@ -18,6 +19,7 @@ pub mod drills;
 mod evidence;
 pub mod gain;
 mod harm;
+pub mod judging;
 pub mod readiness;
 mod repeat;
 mod sliced;

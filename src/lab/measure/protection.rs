@@ -12,8 +12,8 @@ const ASKED_TRIALS: u64 = 20;
 const MAX_ASKED_MASTERS: usize = 12;
 const EVENTS_PER_MASTER: u64 = 20_000_000;
 
-/// Adds the number of masters whose death would be fatal or, if there are too many to try them
-/// all, whether any was. Real servers cannot be copied to try it.
+/// Adds the number of masters that cannot fail over or, if there are too many to try them all,
+/// whether any cannot. Real servers cannot be copied to try it.
 pub(in crate::lab) fn add_protection(metrics: &mut Metrics, w: &World, trial: u64) {
     if trial >= ASKED_TRIALS || w.is_real() || w.formed_at.is_none() {
         return;
@@ -32,11 +32,11 @@ pub(in crate::lab) fn add_protection(metrics: &mut Metrics, w: &World, trial: u6
     let events = (EVENTS_PER_MASTER + 2 * w.dispatched()) * victims.len() as u64;
     let answers = readiness(w, &victims, &mut Budget::new(events, &OneByOne));
     if let Some(answers) = answers.into_iter().collect::<Option<Vec<_>>>() {
-        let fatal = answers.iter().filter(|answer| answer.is_fatal()).count();
+        let unprotected = answers.iter().filter(|answer| !answer.can_fail_over()).count();
         if is_sample {
-            add_count(metrics, Metric::AnyUnprotected, u64::from(fatal > 0));
+            add_count(metrics, Metric::AnyUnprotected, u64::from(unprotected > 0));
         } else {
-            add_count(metrics, Metric::Unprotected, fatal as u64);
+            add_count(metrics, Metric::Unprotected, unprotected as u64);
         }
     }
 }

@@ -759,9 +759,9 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Nothing,
         label: |_| tr!("masters that cannot fail over", "无法故障转移的主节点"),
         meaning: localized(
-            "The masters whose death would be fatal after a standard fault. The first 20 trials try \
-             each master, unless writes are down.",
-            "标准故障之后，一旦宕机就会造成致命后果的主节点数。前 20 次试验会逐个检验主节点，除非写入已经中断。",
+            "The masters whose writes would not move to a replica in sync if they died after a \
+             standard fault. The first 20 trials try each master, unless writes are down.",
+            "标准故障之后，一旦宕机就没有已同步的从节点能接替并继续服务的主节点数。前 20 次试验会逐个检验主节点，除非写入已经中断。",
         ),
     },
     Definition {

@@ -93,7 +93,7 @@ fn panel(study: &Study<'_>, row: &Row, findings: &[Finding<'_>]) -> StripPanel {
             notes.splice(..0, wiped_note(&finding.row.sides[side.variant], side));
         }
         let endless = side.trials.len() - values.len();
-        let interval = typical_interval(&values);
+        let interval = typical_interval(&values, endless);
         strips.push(Strip { values, endless, interval, notes, is_worse });
     }
     let title = row.fault.map(|fault| capitalised(&fault.text.to_string())).unwrap_or_default();
@@ -102,11 +102,13 @@ fn panel(study: &Study<'_>, row: &Row, findings: &[Finding<'_>]) -> StripPanel {
     StripPanel { title, axis: plots::axis(study, row), highest, strips }
 }
 
-/// Returns the interval of the median of the values above zero, if there are enough of them.
-fn typical_interval(sorted: &[f64]) -> Option<(f64, f64)> {
+/// Returns the interval of the median of the values above zero, if there are enough of them. The
+/// `endless` ones count as the highest.
+fn typical_interval(sorted: &[f64], endless: usize) -> Option<(f64, f64)> {
     let harmed = &sorted[sorted.partition_point(|value| *value <= 0.0)..];
-    let ranks = quantile_ranks(harmed.len().max(1), 0.5);
-    (ranks.confidence >= CONFIDENCE).then(|| (harmed[ranks.low], harmed[ranks.high]))
+    let ranks = quantile_ranks((harmed.len() + endless).max(1), 0.5);
+    let interval = (*harmed.get(ranks.low)?, *harmed.get(ranks.high)?);
+    (ranks.confidence >= CONFIDENCE).then_some(interval)
 }
 
 /// Returns whether a variant is worse than the low side of a finding.
@@ -141,8 +143,8 @@ fn notes(row: &Row, side: &Side, measure: Measure) -> Vec<StripNote> {
         return Vec::new();
     }
     let positive = drawn.iter().map(|amount| amount.value).filter(|value| value.low() > 0.0);
-    let harmed = Sample::from_iter(positive.clone());
-    let (Some(typical), Some(worst)) = (harmed.quantile(0.5), harmed.quantile(1.0)) else {
+    let highest = Sample::from_iter(positive.clone()).quantile(1.0);
+    let (Some(typical), Some(highest)) = (side.typical(), highest) else {
         return vec![StripNote { value: 0.0, text: tr!("none", "无") }];
     };
     let mut notes = Vec::new();
@@ -153,9 +155,14 @@ fn notes(row: &Row, side: &Side, measure: Measure) -> Vec<StripNote> {
         let text = tr!("mean {}", "平均 {}", scale.cell(side.sample().mean()));
         notes.push(StripNote { value: side.mean(), text });
     }
-    notes.push(typical_note(typical, harmed.len(), side, scale));
-    let text = tr!("worst {}", "最差 {}", scale.value(worst));
-    notes.push(StripNote { value: worst.low(), text });
+    // The trials that never recover have a label of their own, and no place on the axis.
+    if typical.low() <= highest.low() {
+        notes.push(typical_note(typical, side.harmed().len(), side, scale));
+    }
+    if drawn.len() == side.trials.len() {
+        let text = tr!("worst {}", "最差 {}", scale.value(highest));
+        notes.push(StripNote { value: highest.low(), text });
+    }
     notes
 }
 

@@ -31,9 +31,9 @@ struct Statistics<'a> {
 /// One row of the scorecard at one point.
 #[derive(Serialize)]
 struct Score<'a> {
-    /// The metric of the row. `time_to_sync` only counts in trials with a full
-    /// synchronisation, and `share_failed` includes writes that hang or are lost, unless
-    /// `--metric` names it.
+    /// The metric of the row. A gap counts as zero in a trial in which nothing failed, if something
+    /// did in others. So does `time_to_sync` without a full synchronisation, unless `--metric`
+    /// names it.
     metric: String,
     /// The standard fault, in a review.
     fault: Option<&'static str>,
@@ -45,7 +45,7 @@ struct Score<'a> {
     harmed: usize,
     /// `seen`, `absent`, or `not_measured` if no trial had the harm, but some were not over.
     evidence: &'static str,
-    /// The median of those that recover, or of all of them if none does.
+    /// Their median, including those that never recover.
     typical: Option<f64>,
     /// Their maximum.
     worst: Option<f64>,

@@ -90,10 +90,7 @@ pub(super) fn harms_of(study: &Study<'_>, fault: &StandardFault, variant: usize)
     let mut clauses = Vec::new();
     for row in study.scorecard.harms() {
         let side = &row.sides[variant];
-        // Without any trouble, a gap is only the client's pause between two writes.
-        let is_pause = matches!(row.metric, Metric::Gap | Metric::GapOf(_))
-            && !study.trials(side.point).iter().any(scorecard::has_trouble);
-        if side.harmed().len() > 0 && !is_pause {
+        if side.harmed().len() > 0 {
             let harm = clause(study, row, side, &row.metric.scale().cell(side.typical()));
             let often = frequency(side.harmed().len(), side);
             clauses.push(if side.is_mostly_harmed() {

@@ -22,8 +22,8 @@ impl Measure {
             return Measure::Share;
         };
         if let Some(level) = level {
-            let reaching = high.usual().at_least(level);
-            let is_usual = 2 * reaching > high.usual().len().max(low.usual().len());
+            let reaching = high.harmed().at_least(level);
+            let is_usual = 2 * reaching > high.harmed().len().max(low.harmed().len());
             let is_typical = is_usual && below.low() < level;
             return if is_typical { Measure::Typical } else { Measure::ShareFrom(level) };
         }

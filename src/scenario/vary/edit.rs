@@ -66,6 +66,11 @@ fn set_in_list(
         items.remove(index);
         return Ok(true);
     }
+    let is_next_index = path.is_empty() && edit.key.parse() == Ok(items.len());
+    if is_next_index && let Some(item @ Value::Table(_)) = edit.value {
+        items.push(item.clone());
+        return Ok(false);
+    }
     let (chosen, rest) = match path.split_first() {
         Some((word, rest)) if let Some(index) = find_item(items, word) => (index..index + 1, rest),
         Some((word, _)) if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {

@@ -5,7 +5,7 @@
 //! `[network]`, a version rule, or a dotted path such as `client.rate`. In a list of tables, the
 //! next path segment selects one table by `name` or index; if it is omitted, all of them are
 //! changed. A path such as `node.n4.version` works even if the scenario has no `[[node]]` table for
-//! n4.
+//! n4. A table at the next free index is added to the list.
 //!
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
 //! turns it off. The key `fault` replaces the steps with a standard fault.

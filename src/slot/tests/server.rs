@@ -13,9 +13,9 @@ use super::{KNOWN, key_slot, random_keys};
 /// A Unix socket in the server's own folder cannot be taken by another program.
 const SOCKET: &str = "socket";
 const LOG: &str = "server.log";
-const CONNECT_ATTEMPTS: u32 = 2400;
 const CONNECT_INTERVAL: Duration = Duration::from_millis(25);
-const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
+/// As in `tests/support/hang.rs`, which this crate cannot use.
+const HANG_LIMIT: Duration = Duration::from_mins(15);
 
 /// A redis-server in cluster mode, which is stopped when it is dropped.
 struct Server {
@@ -39,12 +39,12 @@ impl Server {
 
     /// Waits until the server listens.
     fn connect(&mut self) -> UnixStream {
-        for _ in 0..CONNECT_ATTEMPTS {
+        for _ in 0..HANG_LIMIT.as_millis() / CONNECT_INTERVAL.as_millis() {
             if self.process.try_wait().unwrap().is_some() {
                 break;
             }
             if let Ok(stream) = UnixStream::connect(self.dir.path().join(SOCKET)) {
-                stream.set_read_timeout(Some(REPLY_TIMEOUT)).unwrap();
+                stream.set_read_timeout(Some(HANG_LIMIT)).unwrap();
                 return stream;
             }
             std::thread::sleep(CONNECT_INTERVAL);

@@ -89,9 +89,7 @@ fn section(example: &str) -> String {
     let words = Vec::from_iter(example.split(' '));
     let (needs, line) = match words[1..] {
         ["play" | "learn", ..] => ("<!-- needs: a terminal -->\n", example.into()),
-        ["serve", ..] => {
-            ("", format!("timeout --preserve-status 3 {example} --port 0 --control 0"))
-        }
+        ["serve", ..] => ("", format!("{example} --port 0 --control 0")),
         ["verify", ..] => {
             ("<!-- needs: redis-server -->\n", format!("{example} --trials 3 --simulated 40"))
         }

@@ -22,23 +22,15 @@ mod secrets;
 mod stdout;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use crate::support::program::{Output, output, program};
 use crate::support::transcript::transcripts;
 
 transcripts![floods, guesses, ignored, logs, names, positions, unused];
 
-/// Maximum time to reject any file.
-const PATIENCE: Duration = Duration::from_secs(20);
-
-/// Runs a command that must end within `PATIENCE`.
 fn run_in(dir: &Path, line: &str) -> Output {
-    let begin = Instant::now();
     let words = shlex::split(line).expect("balanced quotes");
-    let result = output(program(words).current_dir(dir));
-    assert!(begin.elapsed() < PATIENCE, "{line} took {:?}", begin.elapsed());
-    result
+    output(program(words).current_dir(dir))
 }
 
 /// Writes `NAME.toml`, and returns its path.

@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 use slotscope::internal::fidelity::Ports;
 
 use super::WITH_CONF;
+use crate::support::hang;
 use crate::support::program::{PROGRAM, interrupt, output, program};
 
 /// The run ends before the failover, so its result shows whether `end` was read.
@@ -70,8 +71,8 @@ const FEEDS: [(Feed, &[Feed]); 2] = [
             Feed { path: "/dev/stdin", script: r#"exec "$@" < <(cat text)"# },
             Feed {
                 path: "stdin.fifo",
-                script: r#"mkfifo stdin.fifo; timeout 600 cp text stdin.fifo &
-                   exec timeout --foreground 600 "$@""#,
+                script: r#"mkfifo stdin.fifo; timeout "$HANG_LIMIT" cp text stdin.fifo &
+                   exec timeout --foreground "$HANG_LIMIT" "$@""#,
             },
         ],
     ),
@@ -101,6 +102,7 @@ fn results(name: &str, text: &str, rest: &str, feed: &Feed) -> Results {
     shell.args(["-c", script, "bash", PROGRAM]).current_dir(&dir).stdin(Stdio::null());
     shell.args(shlex::split(&format!("{name} {path} {rest}")).expect("balanced quotes"));
     shell.envs(program([name]).get_envs().filter_map(|(key, value)| Some((key, value?))));
+    shell.env("HANG_LIMIT", hang::LIMIT.as_secs().to_string());
     let (code, printed) = if name == "serve" {
         greeting(&mut shell)
     } else {

@@ -8,6 +8,7 @@ use std::process::Command;
 use engine::resp::quote;
 use slotscope::internal::fidelity::Ports;
 
+use crate::support::hang::eventually;
 use crate::support::program::{output, program};
 use crate::support::require_redis;
 use crate::verify::virtual_time::{Server, servers};
@@ -91,14 +92,11 @@ impl Deployment {
     /// Polls until the reply contains `answer`.
     fn wait_for(&self, node: &str, words: &[&str], answer: &str) {
         let mut last = String::new();
-        for _ in 0..300 {
+        let has_answered = eventually(|| {
             last = self.ask(node, true, words);
-            if last.contains(answer) {
-                return;
-            }
-            std::thread::sleep(std::time::Duration::from_millis(100));
-        }
-        panic!("{node} does not answer {words:?} with {answer}: {last}");
+            last.contains(answer)
+        });
+        assert!(has_answered, "{node} does not answer {words:?} with {answer}: {last}");
     }
 }
 

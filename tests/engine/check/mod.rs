@@ -5,6 +5,7 @@ mod invariants;
 mod migration;
 mod outages;
 mod owners;
+mod readiness;
 mod repairs;
 mod sentinel_clients;
 

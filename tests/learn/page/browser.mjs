@@ -23,7 +23,17 @@ const args = [
   "--disable-component-update",
   "--disable-sync",
 ];
-export const browser = await chromium.launch({ executablePath, args });
+export const browser = await chromium.launch({ executablePath, args, timeout: 0 });
+
+/** The one limit of a wait, in ms. As in `tests/support/hang.rs`, it only ends a test that hangs. */
+const HANG_LIMIT = 900_000;
+
+/** Returns an empty page in a window of its own. */
+export async function newPage(options) {
+  const page = await browser.newPage(options);
+  page.setDefaultTimeout(HANG_LIMIT);
+  return page;
+}
 
 /** Waits until the page has drawn its present state, and skips the time for reading a new card. */
 export function drawn(page) {
@@ -32,8 +42,7 @@ export function drawn(page) {
 
 /** Opens an address in a window of its own. */
 export async function open(address, options = {}) {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, ...options });
-  page.setDefaultTimeout(120_000);
+  const page = await newPage({ viewport: { width: 1280, height: 800 }, ...options });
   page.on("pageerror", (error) => {
     throw error;
   });

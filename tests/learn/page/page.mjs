@@ -3,7 +3,18 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { attemptSteps } from "./attempts.mjs";
-import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
+import {
+  browser,
+  drawn,
+  follow,
+  lessons,
+  newPage,
+  only,
+  open,
+  pageOnDisk,
+  PHONE,
+  web,
+} from "./browser.mjs";
 import { controlSteps } from "./controls.mjs";
 import { cardPlaces, flaws, walk } from "./lessons.mjs";
 import { serve } from "./program.mjs";
@@ -78,18 +89,17 @@ async function storeFinished(page, lesson) {
 }
 
 wasmStep("the first picture needs no engine", async () => {
-  const page = await browser.newPage();
+  const page = await newPage();
   await page.route("**/engine.js", () => {});
   await page.goto(home, { waitUntil: "commit" });
   await page.waitForFunction(() => document.querySelectorAll(".actor").length === 7);
   assert.match(await text(page, "#slots"), /Hash slots.*5461/s);
   assert.match(await text(page, "header"), /Redis Cluster, simulated/);
   await page.close();
-  const context = await browser.newContext({ javaScriptEnabled: false });
-  const plain = await context.newPage();
+  const plain = await newPage({ javaScriptEnabled: false });
   await plain.goto(home);
   assert.match(await text(plain, "noscript"), /needs JavaScript/);
-  await context.close();
+  await plain.close();
 });
 
 step("the first screen offers lesson 1 at every size", async () => {
@@ -899,7 +909,7 @@ step("a recording plays the failover, and offers no actions", async () => {
   const file = `${scratch}/recording.html`;
   execFileSync(program, ["export", "cluster/chapter-cluster", "--html", file]);
   // Without WebAssembly, the page is a recording even if it contains the engine.
-  const page = await browser.newPage();
+  const page = await newPage();
   await page.addInitScript(() => delete window.WebAssembly);
   await page.goto(`file://${file}`);
   await page.getByText("This is a recording").waitFor();
@@ -914,7 +924,7 @@ step("a recording plays the failover, and offers no actions", async () => {
   assert.ok((await now(page)) > 0);
   await goToSecond(page, 8);
   await page.locator("#play").click();
-  await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor({ timeout: 120_000 });
+  await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor();
   await page.getByText("n4 took over from n1").waitFor();
   await tab(page, "events").click();
   await page.locator("#listing", { hasText: "votes for n4" }).waitFor();
@@ -972,7 +982,7 @@ step("a reload shows the edits of a scenario file, and a restart keeps the theme
 });
 
 step("on a telephone, in the dark, in Chinese", async () => {
-  const page = await browser.newPage({
+  const page = await newPage({
     viewport: { width: 390, height: 844 },
     colorScheme: "dark",
     hasTouch: true,
@@ -991,7 +1001,7 @@ step("on a telephone, in the dark, in Chinese", async () => {
 });
 
 step("the animation in the README plays a failover", async () => {
-  const page = await browser.newPage();
+  const page = await newPage();
   await page.goto(`file://${web}/../../../../book/src/images/failover.svg`);
   await page.evaluate(() => document.documentElement.pauseAnimations());
   const wordsAt = async (second) => {

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:http";
 import { extname, join } from "node:path";
-import { browser, drawn } from "./browser.mjs";
+import { browser, drawn, newPage } from "./browser.mjs";
 import { walk } from "./lessons.mjs";
 
 const folder = process.argv[4];
@@ -98,8 +98,7 @@ async function theSandboxFailsOver(page, words) {
 async function step(what, does, words) {
   console.log(what);
   const viewport = { width: 1280, height: 800 };
-  const page = await browser.newPage({ viewport, locale: words?.language });
-  page.setDefaultTimeout(120_000);
+  const page = await newPage({ viewport, locale: words?.language });
   page.on("pageerror", (error) => {
     throw error;
   });

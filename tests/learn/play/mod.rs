@@ -5,11 +5,11 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::support::hang;
 use crate::support::program::{PROGRAM, output, program};
 
 const WEBSOCKET: &str = "Upgrade: websocket\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
@@ -209,10 +209,13 @@ fn requests_past_a_limit_are_refused() {
     assert_eq!(server.post("31", "{}").status, 404);
     assert_eq!(server.open_run("more").status, 101);
 
-    let _silent = Vec::from_iter((0..128).map(|_| server.connect()));
+    let mut silent = Vec::from_iter((0..128).map(|_| server.connect()));
     let mut last = server.connect();
-    last.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
+    last.set_read_timeout(Some(hang::LIMIT)).unwrap();
     assert_eq!(last.read(&mut [0]).unwrap(), 0);
+    // It was not closed for being idle, because an older one is still open.
+    silent[0].set_nonblocking(true).unwrap();
+    assert_eq!(silent[0].read(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
 }
 
 #[test]
@@ -316,10 +319,7 @@ fn the_browser_gets_the_address_that_is_printed() {
         let mut command = program(["play", "6", "--browser", "--seed", "7", "--lang", "zh"]);
         command.current_dir(&dir).env("BROWSER", variable).env("COLUMNS", "40");
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
-        let opened = (0..6000).find_map(|_| {
-            std::thread::sleep(Duration::from_millis(10));
-            fs::read_to_string(dir.path().join("address")).ok()
-        });
+        let opened = hang::poll(|| fs::read_to_string(dir.path().join("address")).ok());
         child.kill().unwrap();
         let printed = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
         let opened = opened.expect(variable);

@@ -11,6 +11,7 @@ use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::settle;
+use crate::support::hang;
 use crate::support::program::{output, program};
 
 fn chapter(size: (u16, u16)) -> Model {
@@ -77,7 +78,7 @@ const WAIT: &str = "<script>(async () => { while (!document.body.dataset.ready) 
 fn dom(browser: &Path, dir: &Path, url: &str, more: &[&str]) -> String {
     let profile = dir.join("profile");
     let out = Command::new("timeout")
-        .args(["-k", "5", "60"])
+        .args(["-k", "5", &hang::LIMIT.as_secs().to_string()])
         .arg(browser)
         .args([
             "--headless",

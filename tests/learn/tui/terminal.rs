@@ -8,7 +8,6 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use engine::base::{Dur, Lang, SimTime};
 use engine::trace::Level;
@@ -20,6 +19,7 @@ use slotscope::scenario::load;
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
+use crate::support::hang::eventually;
 use crate::support::program::PROGRAM;
 
 /// Escape sequences that enter and leave the player's screen.
@@ -52,17 +52,6 @@ fn text(out: &Path) -> String {
     read.map(|_| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
 }
 
-fn wait_for(mut what: impl FnMut() -> bool) -> bool {
-    let start = Instant::now();
-    while start.elapsed() < Duration::from_secs(40) {
-        if what() {
-            return true;
-        }
-        std::thread::sleep(Duration::from_millis(30));
-    }
-    false
-}
-
 /// Returns the process that `script` runs.
 fn child_of(pid: u32) -> Option<String> {
     let list = std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).ok()?;
@@ -76,7 +65,7 @@ fn press(script: &mut Child, keys: &str) {
 
 /// Waits for the end, and kills the process after a timeout. Returns whether it ended by itself.
 fn wait_for_exit(script: &mut Child) -> bool {
-    let ended = wait_for(|| script.try_wait().is_ok_and(|s| s.is_some()));
+    let ended = eventually(|| script.try_wait().is_ok_and(|s| s.is_some()));
     if !ended {
         script.kill().expect("it runs");
     }
@@ -90,7 +79,7 @@ fn restores_the_terminal_however_the_player_ends() {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);
-        let drawn = wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("copy"));
+        let drawn = eventually(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("copy"));
         assert!(drawn, "{how:?}: {}", text(&out));
         if how == "TERM" {
             let pid = child_of(script.id()).expect("the player runs");
@@ -122,12 +111,12 @@ fn ends_with_its_terminal_even_if_sighup_is_ignored() {
         &format!("sh -c \"trap '' HUP; exec {PROGRAM} play cluster/chapter-cluster\""),
         &out,
     );
-    assert!(wait_for(|| text(&out).contains("copy")), "{}", text(&out));
+    assert!(eventually(|| text(&out).contains("copy")), "{}", text(&out));
     let player = child_of(script.id()).expect("the player runs");
     script.kill().and_then(|()| script.wait()).expect("it runs");
     // A process that has ended may remain as a zombie.
     let status = || std::fs::read_to_string(format!("/proc/{player}/status")).unwrap_or_default();
-    let ended = wait_for(|| status().is_empty() || status().contains("State:\tZ"));
+    let ended = eventually(|| status().is_empty() || status().contains("State:\tZ"));
     if !ended {
         let _ = Command::new("kill").args(["-KILL", &player]).status();
     }
@@ -143,7 +132,7 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
     let program = format!("env XDG_STATE_HOME={} {} --lang en", dir.path().display(), PROGRAM);
     let mut script = on_terminal(&program, &out);
     for (shown, key) in [("copy", "\r"), ("Lesson", "\u{3}")] {
-        assert!(wait_for(|| text(&out).contains(shown)), "{shown}: {}", text(&out));
+        assert!(eventually(|| text(&out).contains(shown)), "{shown}: {}", text(&out));
         press(&mut script, key);
     }
     let ended = wait_for_exit(&mut script);
@@ -159,13 +148,13 @@ fn an_exam_from_the_list_gets_the_seed_of_the_command_line() {
     let state = dir.path().display();
     let program = format!("env XDG_STATE_HOME={state} {PROGRAM} --lang en learn 1 --seed 77");
     let mut script = on_terminal(&program, &out);
-    assert!(wait_for(|| text(&out).contains("About this lesson")), "{}", text(&out));
+    assert!(eventually(|| text(&out).contains("About this lesson")), "{}", text(&out));
     press(&mut script, "lessons\r/23-exam\r");
     let exam = || {
         let attempts = std::fs::read_to_string(dir.path().join("slotscope/attempts")).ok()?;
         attempts.lines().find(|line| line.contains("23-exam")).map(String::from)
     };
-    let has_opened = wait_for(|| exam().is_some());
+    let has_opened = eventually(|| exam().is_some());
     press(&mut script, "\u{3}");
     assert!(wait_for_exit(&mut script) && has_opened, "{}", text(&out));
     assert!(exam().is_some_and(|it| it.contains(r#""seed":77,"#)), "{:?}", exam());
@@ -180,11 +169,11 @@ fn a_solved_exercise_survives_a_kill() {
     let state = dir.path().display();
     let program = format!("env XDG_STATE_HOME={state} {program} --lang en play 06-hash-slots");
     let mut script = on_terminal(&program, &out);
-    assert!(wait_for(|| text(&out).contains("About this lesson")), "{}", text(&out));
+    assert!(eventually(|| text(&out).contains("About this lesson")), "{}", text(&out));
     press(&mut script, "\u{5}n2> SET {user:1001}:cart pen\r\r");
     let progress =
         || std::fs::read_to_string(dir.path().join("slotscope/lessons")).unwrap_or_default();
-    let solved = wait_for(|| progress().contains("06-hash-slots passed"));
+    let solved = eventually(|| progress().contains("06-hash-slots passed"));
     let pid = child_of(script.id()).expect("the program runs");
     assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill runs").success());
     assert!(wait_for_exit(&mut script) && solved, "{}", text(&out));
@@ -219,7 +208,7 @@ fn a_tutorials_commands_work_from_the_first_screen() {
     let saved = dir.path().join("typed.toml");
     let program = format!("env XDG_STATE_HOME={} {PROGRAM} --lang en", dir.path().display());
     let mut script = on_terminal(&program, &out);
-    assert!(wait_for(|| text(&out).contains(ENTER_SCREEN)), "{}", text(&out));
+    assert!(eventually(|| text(&out).contains(ENTER_SCREEN)), "{}", text(&out));
     let reshard = |from: &str, to: &str| {
         format!(
             "redis-cli --cluster reshard --cluster-to {to} --cluster-from {from} \
@@ -239,7 +228,7 @@ fn a_tutorials_commands_work_from_the_first_screen() {
     ] {
         press(&mut script, &format!("{line}\r"));
     }
-    let is_saved = (0..4).any(|_| wait_for(|| saved.exists()));
+    let is_saved = (0..4).any(|_| eventually(|| saved.exists()));
     press(&mut script, "quit\r");
     assert!(wait_for_exit(&mut script) && is_saved, "{}", text(&out));
 
@@ -268,12 +257,12 @@ fn a_long_paste_runs_exactly_its_commands() {
     let saved = dir.path().join("pasted.toml");
     let program = format!("env XDG_STATE_HOME={} {PROGRAM} --lang en", dir.path().display());
     let mut script = on_terminal(&program, &out);
-    assert!(wait_for(|| text(&out).contains("\u{1b}[?2004h")), "{}", text(&out));
+    assert!(eventually(|| text(&out).contains("\u{1b}[?2004h")), "{}", text(&out));
     let commands =
         Vec::from_iter((0..200).map(|i| format!("SET {{bar}}{i} {}", "q".repeat(1 + 4 * i))));
     let pasted = commands.join("\r\r# kill n1\r\t");
     press(&mut script, &format!("\u{1b}[200~\r{pasted}\r\u{1b}[201~save {}\r", saved.display()));
-    let is_saved = wait_for(|| saved.exists());
+    let is_saved = eventually(|| saved.exists());
     press(&mut script, "quit\r");
     assert!(wait_for_exit(&mut script) && is_saved, "{}", text(&out));
     let expected = String::from_iter(commands.iter().map(|command| format!("n1> {command}\nOK\n")));

@@ -2,11 +2,11 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
-use std::time::Duration;
 
 use engine::resp::encode_command;
 
 use super::Served;
+use crate::support::hang;
 
 /// A blocking client that reads only when it is told to.
 pub(super) struct RawClient(BufReader<TcpStream>);
@@ -14,9 +14,8 @@ pub(super) struct RawClient(BufReader<TcpStream>);
 impl RawClient {
     pub(super) fn connect(port: u16) -> RawClient {
         let stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
-        let patience = Some(Duration::from_secs(120));
-        stream.set_read_timeout(patience).expect("a timeout");
-        stream.set_write_timeout(patience).expect("a timeout");
+        stream.set_read_timeout(Some(hang::LIMIT)).expect("a timeout");
+        stream.set_write_timeout(Some(hang::LIMIT)).expect("a timeout");
         RawClient(BufReader::new(stream))
     }
 

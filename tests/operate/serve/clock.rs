@@ -6,6 +6,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use super::{Served, text};
+use crate::support::hang::{SECONDS_BEYOND_LIMIT, eventually};
 
 /// Sends a request whose reply is never read.
 pub(super) fn wait_at(port: u16, request: &str) -> TcpStream {
@@ -18,31 +19,31 @@ fn seconds(served: &Served) -> f64 {
     text(&served.send_control("time")).parse().expect("a number")
 }
 
-/// Leaves the clients waiting for a moment, and fails if the clock has gained on the real one.
-pub(super) fn assert_nothing_is_skipped(served: &Served) {
+/// Leaves the clients waiting for a moment, and returns whether the clock has gained on the real
+/// one. A busy machine can only make it fall behind.
+fn is_skipping(served: &Served) -> bool {
     let real = std::time::Instant::now();
     let before = seconds(served);
     sleep(Duration::from_millis(300));
-    let skipped = seconds(served) - before - real.elapsed().as_secs_f64();
-    assert!(skipped < 5.0, "{skipped} s were skipped");
+    seconds(served) - before - real.elapsed().as_secs_f64() >= 5.0
 }
 
-/// Waits for up to 30 s of real time.
-pub(super) fn assert_n4_soon_replaces_n1(served: &Served) {
+#[track_caller]
+pub(super) fn assert_nothing_is_skipped(served: &Served) {
+    assert!(!is_skipping(served), "time was skipped");
+}
+
+pub(super) fn assert_n4_replaces_n1(served: &Served) {
     let master = || text(&served.send_control("master-of hello"));
-    for _ in 0..300 {
-        if master() != "n1" {
-            break;
-        }
-        sleep(Duration::from_millis(100));
-    }
+    eventually(|| master() != "n1");
     assert_eq!(master(), "n4");
 }
 
 #[test]
 fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
     // In real time, the failover would take longer than this test waits for it.
-    let served = Served::start(&["--speed", "auto", "--config", "cluster-node-timeout=60000"]);
+    let timeout = format!("cluster-node-timeout={}", SECONDS_BEYOND_LIMIT * 1000);
+    let served = Served::start(&["--speed", "auto", "--config", &timeout]);
     assert_eq!(text(&served.send_control("speed")), "auto");
     let consumer = wait_at(served.port + 2, "BLPOP greeting 0");
     assert_nothing_is_skipped(&served);
@@ -52,9 +53,8 @@ fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
     assert_nothing_is_skipped(&served);
 
     drop(consumer);
-    assert_n4_soon_replaces_n1(&served);
-    sleep(Duration::from_millis(100));
-    assert_nothing_is_skipped(&served);
+    assert_n4_replaces_n1(&served);
+    assert!(eventually(|| !is_skipping(&served)), "time is skipped after the failover");
 }
 
 #[test]
@@ -70,8 +70,11 @@ fn leap_skips_the_timeout_of_a_blocked_client() {
     let served = Served::start(&["--masters", "1", "--speed", "auto"]);
     served.send_control("speed leap");
     let mut client = served.connect(served.port).expect("it answers");
-    client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
-    redis::cmd("BLPOP").arg("jobs").arg(100).exec(&mut client).expect("it ends early");
+    redis::cmd("BLPOP")
+        .arg("jobs")
+        .arg(SECONDS_BEYOND_LIMIT)
+        .exec(&mut client)
+        .expect("it ends early");
 }
 
 #[test]
@@ -83,7 +86,9 @@ fn a_wait_for_a_replica_that_is_gone_is_skipped() {
 
     served.send_control("kill n2");
     let mut client = served.connect(served.port).expect("it answers");
-    client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
     redis::cmd("SET").arg("a").arg(1).exec(&mut client).expect("it takes writes");
-    assert_eq!(redis::cmd("WAIT").arg(1).arg(100_000).query(&mut client), Ok(0));
+    assert_eq!(
+        redis::cmd("WAIT").arg(1).arg(SECONDS_BEYOND_LIMIT * 1000).query(&mut client),
+        Ok(0)
+    );
 }

@@ -2,12 +2,12 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::Duration;
 
 use engine::resp::ReplyReader;
 use redis::Value;
 
 use super::{Served, text};
+use crate::support::hang;
 
 /// A client that has asked for the messages.
 struct Listener {
@@ -18,7 +18,7 @@ struct Listener {
 impl Listener {
     fn connect(port: u16) -> Listener {
         let mut stream = TcpStream::connect(("127.0.0.1", port)).expect("the node answers");
-        stream.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+        stream.set_read_timeout(Some(hang::LIMIT)).expect("a timeout");
         let ask = b"HELLO 3\r\nCLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type none\r\n";
         stream.write_all(ask).expect("it is sent");
         let mut listener = Listener { stream, replies: ReplyReader::default() };

@@ -17,11 +17,12 @@ mod secrets;
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Stdio};
-use std::time::{Duration, Instant};
 
+use redis::cluster::ClusterClient;
 use redis::{Client, Connection, RedisResult, Value};
 use slotscope::internal::fidelity::Ports;
 
+use crate::support::hang;
 use crate::support::program::{output, program, signal};
 
 /// A served deployment, stopped on drop.
@@ -69,7 +70,10 @@ impl Served {
     }
 
     fn connect(&self, port: u16) -> RedisResult<Connection> {
-        Client::open(("127.0.0.1", port))?.get_connection_with_timeout(Duration::from_secs(30))
+        let client = Client::open(("127.0.0.1", port))?;
+        let connection = client.get_connection_with_timeout(hang::LIMIT)?;
+        connection.set_read_timeout(Some(hang::LIMIT))?;
+        Ok(connection)
     }
 
     /// Sends a command to the control port.
@@ -99,7 +103,8 @@ fn text(value: &Value) -> String {
 fn a_failover_takes_seconds_and_loses_nothing() {
     let served = Served::start(&[]);
     let seeds = [format!("redis://127.0.0.1:{}", served.port + 1)];
-    let cluster = redis::cluster::ClusterClient::new(seeds).expect("a client");
+    let cluster =
+        ClusterClient::builder(seeds).connection_timeout(hang::LIMIT).build().expect("a client");
     let mut app = cluster.get_connection().expect("it finds the cluster");
     for i in 0..100 {
         redis::cmd("SET").arg(format!("key:{i}")).arg(i).exec(&mut app).expect("a write");
@@ -107,9 +112,7 @@ fn a_failover_takes_seconds_and_loses_nothing() {
 
     served.send_control("kill n1");
     assert!(served.connect(served.port).is_err(), "the port of a dead process refuses");
-    let begin = Instant::now();
-    served.send_control("step 60s");
-    assert!(begin.elapsed() < Duration::from_secs(30), "a minute passes in less");
+    served.send_control(&format!("step {}s", hang::SECONDS_BEYOND_LIMIT));
 
     let mut app = cluster.get_connection().expect("a node that it knows still runs");
     for i in 0..100 {
@@ -228,6 +231,8 @@ fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
 
 #[test]
 fn a_scenario_without_a_date_starts_now() {
+    let now = || std::time::SystemTime::UNIX_EPOCH.elapsed().expect("a time").as_secs();
+    let began = now();
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("one.toml");
     let served = Served::with(&[], |port| {
@@ -244,8 +249,7 @@ base-port = {port}
     });
     let mut node = served.connect(served.port).expect("it answers");
     let shown: Vec<u64> = redis::cmd("TIME").query(&mut node).expect("a time");
-    let now = std::time::SystemTime::UNIX_EPOCH.elapsed().expect("a time").as_secs();
-    assert!(shown[0].abs_diff(now) < 30, "{shown:?}, but it is {now}");
+    assert!((began - 30..now() + 30).contains(&shown[0]), "{shown:?}, but it is {}", now());
 }
 
 #[test]

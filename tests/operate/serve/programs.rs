@@ -6,11 +6,12 @@ use std::io::{Read as _, Write as _};
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use redis::{Client, Connection, RedisResult};
 use slotscope::internal::fidelity::Ports;
 
+use crate::support::hang::{self, poll_until};
 use crate::support::program::{signal, slotscope};
 
 /// A folder with the programs and their own deployment.
@@ -51,19 +52,7 @@ impl Installation {
 }
 
 fn connect_to(port: u16) -> RedisResult<Connection> {
-    Client::open(("127.0.0.1", port))?.get_connection_with_timeout(Duration::from_secs(5))
-}
-
-/// Polls until `look` returns a value.
-fn poll_until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let begin = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(begin.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    Client::open(("127.0.0.1", port))?.get_connection_with_timeout(hang::LIMIT)
 }
 
 fn universe_of(dir: &Path) -> Option<u32> {
@@ -273,7 +262,7 @@ fn programs_read_users_and_simulate_the_requested_version() {
     let log_in = |password: &str| {
         let client =
             Client::open(format!("redis://ann:{password}@127.0.0.1:{port}")).expect("an address");
-        client.get_connection_with_timeout(Duration::from_secs(5))
+        client.get_connection_with_timeout(hang::LIMIT)
     };
     assert!(log_in("x").is_err());
     let mut conn = log_in("secret").expect("the password is right");

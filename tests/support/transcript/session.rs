@@ -10,6 +10,7 @@ use tempfile::TempDir;
 
 use super::page::{Block, Command, Page, calls};
 use crate::support::files::{root, symlink};
+use crate::support::hang;
 
 /// What is on the PATH beside the program.
 const SHELL_TOOLS: &str = "awk basename bash cat chmod cmp column cp cut diff dirname du env find \
@@ -19,7 +20,6 @@ const SHELL_TOOLS: &str = "awk basename bash cat chmod cmp column cp cut diff di
 const PROGRAMS: [&str; 3] = ["python3", "redis-cli", "redis-server"];
 /// What a block finds in its folder if it needs a clone.
 const CLONE: [&str; 4] = ["benches", "book", "scenarios", "tests"];
-const TIME_LIMIT: &str = "500s";
 
 /// Held by a page that uses the well-known ports of Redis.
 static PORTS: Mutex<()> = Mutex::new(());
@@ -96,7 +96,7 @@ impl Session {
 
     fn run_script(&self) -> Result<(), String> {
         let mut bash = Process::new(self.path("bin/timeout"));
-        bash.args([TIME_LIMIT, "bash"]).arg(self.path("script"));
+        bash.args([&hang::LIMIT.as_secs().to_string(), "bash"]).arg(self.path("script"));
         bash.current_dir(self.path("work")).stdin(Stdio::null()).env_clear();
         bash.envs([("COLUMNS", "80"), ("LC_ALL", "C.UTF-8"), ("TERM", "xterm-256color")]);
         bash.env("FIXTURES", root().join("tests/fixtures"));
@@ -112,7 +112,7 @@ impl Session {
         let output = bash.output().expect("`timeout` and `bash` are installed");
         match output.status.code() {
             Some(0) => Ok(()),
-            Some(124) => Err(format!("the page did not end within {TIME_LIMIT}")),
+            Some(124) => Err("the page hangs".into()),
             _ => Err(format!("the page ended early: {}", String::from_utf8_lossy(&output.stderr))),
         }
     }

@@ -10,6 +10,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use slotscope::internal::fidelity::real;
 
 use super::{KILL, subject};
+use crate::support::hang::eventually;
 use crate::support::program::{interrupt, program};
 use crate::support::require_redis;
 
@@ -38,13 +39,8 @@ fn count_processes_in(dir: &Path) -> usize {
 
 #[track_caller]
 fn wait_for_servers(dir: &Path, count: usize) {
-    for _ in 0..400 {
-        std::thread::sleep(Duration::from_millis(50));
-        if count_processes_in(dir) == count {
-            return;
-        }
-    }
-    panic!("{} servers run, not {count}", count_processes_in(dir));
+    let is_reached = eventually(|| count_processes_in(dir) == count);
+    assert!(is_reached, "{} servers run, not {count}", count_processes_in(dir));
 }
 
 /// Returns `verify` with a scenario whose servers keep their files below `dir`.
@@ -89,13 +85,10 @@ fn a_stopped_run_has_no_verdict() {
         let run = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it runs");
         // Each trial has its own folder, so a second one shows that the first trial is over.
         let mut seen = BTreeSet::new();
-        for _ in 0..6000 {
+        eventually(|| {
             seen.extend(scratch_folders(dir.path()));
-            if seen.len() > 1 {
-                break;
-            }
-            std::thread::sleep(Duration::from_millis(10));
-        }
+            seen.len() > 1
+        });
         kill_process(Pid::from_child(&run), signal).expect("it runs");
         let ended = run.wait_with_output().expect("it ends");
         let said = String::from_utf8_lossy(&ended.stderr);

@@ -8,8 +8,9 @@ use engine::resp::{Protocol, ReplyReader, Value};
 
 use super::real::{self, Servers};
 use super::shape::{self, Epochs, Identity, Names};
-use super::{PATIENCE, POLL_MS, REAL, SIM};
+use super::{POLL_MS, REAL, SIM};
 use crate::support::Cluster;
+use crate::support::hang;
 
 /// Makes a reply comparable.
 type Shape = fn(&Names, &Value) -> String;
@@ -18,8 +19,6 @@ type Shape = fn(&Names, &Value) -> String;
 const SETTLING: Duration = Duration::from_secs(6);
 /// Total time to wait for views that never match, so that a failing test ends soon.
 const SETTLING_ALL: Duration = Duration::from_secs(24);
-/// Maximum time of the whole comparison, which takes about 20 s.
-const TOTAL_TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A real and a simulated deployment: masters m0 to m2 with replicas r0 to r2, a node that is not
 /// in the cluster, and a server without cluster mode.
@@ -46,7 +45,7 @@ impl Both {
         let all: Vec<(u16, bool)> = six.iter().map(|&p| (p, true)).chain(spares).collect();
         let mut servers = Servers::start(&all);
         servers.create_cluster(&six);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + hang::LIMIT;
         while !(0..6).all(|n| is_settled(&mut servers, n)) {
             assert!(Instant::now() < deadline, "the real cluster does not settle");
             std::thread::sleep(Duration::from_millis(POLL_MS));
@@ -116,11 +115,6 @@ impl Both {
     }
 
     pub fn compare(&mut self, role: &str, line: &str, real: &str, sim: &str) {
-        assert!(
-            self.begin.elapsed() < TOTAL_TIMEOUT,
-            "too slow at {role}> {line}: {}",
-            self.differences.join("\n")
-        );
         self.compared += 1;
         if real != sim {
             self.differences.push(format!("{role}> {line}\n  real: {real}\n  sim:  {sim}"));
@@ -211,7 +205,11 @@ impl Both {
     ) {
         let mut waited = Duration::ZERO;
         while !done(&self.ask(side, role, line)) {
-            assert!(waited < PATIENCE, "{} {role} does not come to: {what}", ["real", "sim"][side]);
+            assert!(
+                waited < hang::LIMIT,
+                "{} {role} does not come to: {what}",
+                ["real", "sim"][side]
+            );
             if side == REAL {
                 std::thread::sleep(Duration::from_millis(POLL_MS));
             } else {

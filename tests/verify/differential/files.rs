@@ -11,6 +11,7 @@ use engine::redis::request::request;
 use engine::redis::{AofImage, NodesImage, Rdb, StoredData};
 
 use super::real::{self, Servers};
+use crate::support::hang::eventually;
 use crate::support::require_redis;
 
 const SETTINGS: [(&str, &str); 4] = [
@@ -203,13 +204,8 @@ fn reads_and_writes_nodes_conf_of_real_nodes() {
     assert_eq!(send(&mut nodes, 0, "CLUSTER ADDSLOTSRANGE 0 5000 5002 16383"), "OK");
     assert_eq!(send(&mut nodes, 0, &format!("CLUSTER MEET 127.0.0.1 {}", ports[1])), "OK");
     let until = |nodes: &mut Servers, line: &str, part: &str| {
-        for _ in 0..500 {
-            if (0..2).all(|n| send(nodes, n, line).contains(part)) {
-                return;
-            }
-            std::thread::sleep(std::time::Duration::from_millis(20));
-        }
-        panic!("{line} never contains {part}");
+        let is_seen = eventually(|| (0..2).all(|n| send(nodes, n, line).contains(part)));
+        assert!(is_seen, "{line} never contains {part}");
     };
     until(&mut nodes, "CLUSTER INFO", "cluster_known_nodes:2");
     until(&mut nodes, "CLUSTER NODES", " 5002-16383");

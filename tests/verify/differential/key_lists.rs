@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use super::PATIENCE;
 use super::real::{Servers, free_ports};
+use crate::support::hang;
 use crate::support::program::{Output, PROGRAM, output};
 
 const QUESTIONS: &str = include_str!("../../../book/src/questions.md");
@@ -28,12 +28,12 @@ fn the_recipe_of_the_book_calls_an_even_cluster_even() {
     let started = std::time::Instant::now();
     for node in 0..ports.len() {
         while !servers.ask(node, &["CLUSTER", "INFO"]).to_string().contains("cluster_state:ok") {
-            assert!(started.elapsed() < PATIENCE, "the cluster stays down");
+            assert!(started.elapsed() < hang::LIMIT, "the cluster stays down");
         }
     }
     // Until gossip says otherwise, a new replica looks like a master without slots.
     while servers.ask(0, &["CLUSTER", "NODES"]).to_string().matches("slave").count() < 3 {
-        assert!(started.elapsed() < PATIENCE, "the replicas stay unknown");
+        assert!(started.elapsed() < hang::LIMIT, "the replicas stay unknown");
     }
     // Each master takes its own keys, and redirects the others.
     for &port in &ports[..3] {

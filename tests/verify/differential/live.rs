@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::PATIENCE;
 use super::real::{Servers, free_ports};
+use crate::support::hang;
 use crate::support::program::{Output, output, program};
 use crate::support::require_redis;
 
@@ -22,7 +22,7 @@ pub(super) fn ask(servers: &mut Servers, n: usize, command: &str) -> String {
 }
 
 pub(super) fn wait_until(mut is_reached: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + hang::LIMIT;
     while !is_reached() {
         assert!(Instant::now() < deadline, "the servers do not settle");
         std::thread::sleep(Duration::from_millis(50));

@@ -24,10 +24,6 @@ mod sentinel_conf;
 mod shape;
 mod side;
 
-use std::time::Duration;
-
-/// Maximum time to reach a state, on either side.
-const PATIENCE: Duration = Duration::from_secs(20);
 const POLL_MS: u64 = 50;
 
 // The indexes of the two sides, in arrays that have a value for each.

@@ -1,20 +1,19 @@
 //! Replication on three real and three simulated servers: partial and full resyncs, chains,
 //! promotion and FAILOVER, compared by INFO and ROLE.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use engine::resp::Value;
 
 use super::real::{self, Servers};
 use super::side::{self, Chapter, Side};
+use crate::support::hang;
 use crate::support::{SETTINGS, require_redis};
 
 const NODES: usize = 3;
 const N1: usize = 0;
 const N2: usize = 1;
 const N3: usize = 2;
-/// Maximum time to reach a state, on either side.
-const PATIENCE: Duration = Duration::from_secs(15);
 /// Fields that don't depend on ids, ports or timing.
 const FIELDS: [&str; 16] = [
     "role",
@@ -41,7 +40,7 @@ const PORT_IN_ROLE: usize = 2;
 impl Side {
     /// Waits until the replica has everything and its master knows.
     fn wait_for_sync(&mut self, replica: usize, master: usize) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + hang::LIMIT;
         // Looks for this replica's port, because another one may already be online with the same
         // offset.
         let port = self.field(replica, "server", "tcp_port");

@@ -6,10 +6,9 @@ use std::time::{Duration, Instant};
 use engine::params::parse_sentinel_conf;
 
 use super::real;
+use crate::support::hang;
 use crate::support::require_redis;
 
-/// Maximum time for a sentinel to reject a file.
-const PATIENCE: Duration = Duration::from_secs(5);
 /// Valid lines before the wrong one.
 const RIGHT: &str = "\
 port {port}
@@ -91,7 +90,7 @@ fn real_error(file: &std::path::Path, text: &str) -> (usize, String) {
     let mut child = command.spawn().expect("a sentinel starts");
     let begin = Instant::now();
     while child.try_wait().expect("a child").is_none() {
-        if begin.elapsed() > PATIENCE {
+        if begin.elapsed() > hang::LIMIT {
             let _ = child.kill();
             let _ = child.wait();
             panic!("a real sentinel takes the file:\n{text}");

@@ -7,8 +7,8 @@ use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
+use crate::support::hang;
 use wire::Note;
 
 #[allow(dead_code)]
@@ -35,7 +35,7 @@ const CASES: [(&str, Option<&str>); 11] = [
 
 /// Plays a world in which only time passes, until the process ends. Returns its last note.
 fn give_turns(mut channel: UnixStream) -> Option<Note> {
-    channel.set_read_timeout(Some(Duration::from_secs(60))).expect("a socket");
+    channel.set_read_timeout(Some(hang::LIMIT)).expect("a socket");
     let address = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0);
     let mut notes = vec![Note::Start { pid: 1000, seed: 1, address }];
     let mut now = 0;

@@ -4,9 +4,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use super::{CLUSTER, Folder, cluster_with, servers};
+use crate::support::hang::eventually;
 
 /// Returns a scenario in which n2 gets a command.
 fn with_command(command: &str) -> Folder {
@@ -124,14 +124,9 @@ fn has_port(process: &Path) -> bool {
         .any(|target| inodes.iter().any(|inode| target == Path::new(&format!("socket:[{inode}]"))))
 }
 
-fn wait_until(what: &str, mut is_done: impl FnMut() -> bool) {
-    for _ in 0..3000 {
-        if is_done() {
-            return;
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    panic!("never saw that {what}");
+#[track_caller]
+fn wait_until(what: &str, is_done: impl FnMut() -> bool) {
+    assert!(eventually(is_done), "never saw that {what}");
 }
 
 #[test]

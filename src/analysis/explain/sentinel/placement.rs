@@ -101,7 +101,9 @@ impl Placement {
         let can_fail_over = row.detects && row.authorises && row.replicas_left > 0;
         let looks_fatal = row.master_lost && !can_fail_over;
         let verdict = match aftermath.readiness {
-            Readiness::NoRecovery if !looks_fatal => localized("writes stop", "写入中断"),
+            Readiness::WaitFails | Readiness::NoRecovery if !looks_fatal => {
+                localized("writes stop", "写入中断")
+            }
             Readiness::NoNewClients { .. } => NO_NEW_CLIENTS,
             Readiness::Ready { .. } if looks_fatal => localized("writes return", "写入恢复"),
             _ => return row.verdict(),

@@ -47,11 +47,13 @@ struct HarmJson {
     downtime_ms: f64,
     /// The time for which the worst of the stuck clients could not write, or 0.
     stuck_client_ms: f64,
+    /// The requests of applications that failed. Lost writes are not among them.
+    failed_requests: u64,
     /// The longest time for which a replica was out of sync.
     out_of_sync_ms: f64,
     /// The number of slots that stay down, or else their mean during the outages.
     slots: u64,
-    /// The fields that are only 0 because no client wrote.
+    /// The fields that are only 0 because the run had no client that could show them.
     not_measured: Vec<&'static str>,
 }
 
@@ -141,7 +143,7 @@ impl ReadinessJson {
             Readiness::Ready { .. } => "ready",
             Readiness::NoNewClients { .. } => "no-new-clients",
             Readiness::LosesData { .. } => "loses-data",
-            Readiness::NoRecovery => "no-recovery",
+            Readiness::WaitFails | Readiness::NoRecovery => "no-recovery",
         });
         let downtime = answer.and_then(Readiness::downtime);
         ReadinessJson { victim: victim_name(w, victim), outcome, downtime_ms: downtime.map(ms) }
@@ -158,6 +160,7 @@ impl HarmJson {
             lost_writes: harm.amount(HarmKind::LostWrites).value,
             downtime_ms: time(HarmKind::Downtime),
             stuck_client_ms: time(HarmKind::StuckClient),
+            failed_requests: harm.amount(HarmKind::FailedRequests).value,
             out_of_sync_ms: time(HarmKind::OutOfSync),
             slots: harm.amount(HarmKind::Slots).value,
             not_measured: HarmKind::ALL
@@ -176,6 +179,7 @@ fn field_name(kind: HarmKind) -> Option<&'static str> {
         HarmKind::LostWrites => "lost_writes",
         HarmKind::Downtime => "downtime_ms",
         HarmKind::StuckClient => "stuck_client_ms",
+        HarmKind::FailedRequests => "failed_requests",
         HarmKind::OutOfSync => "out_of_sync_ms",
         HarmKind::Slots => "slots",
         HarmKind::Failovers | HarmKind::Latency => return None,

@@ -48,7 +48,7 @@ pub fn lacks_replicas_for_wait(w: &World, service: &Service) -> bool {
         let Some((wanted, _)) = app.wait else { continue };
         for &master in &service.writers {
             let is_fixed = w.plan.discovery() == Discovery::Replication;
-            if replicas_in_sync(w, master) < wanted as usize
+            if replicas_in_sync(w, master).len() < wanted as usize
                 && (is_fixed || would_write_to(w, client, master))
             {
                 return true;
@@ -69,18 +69,19 @@ pub(super) fn is_about_to_refuse(w: &World) -> bool {
         let needed = server.conf.min_replicas_to_write as usize;
         let needs_replicas = needed > 0 && server.conf.min_replicas_max_lag > 0;
         needs_replicas
-            && replicas_in_sync(w, host) < needed
+            && replicas_in_sync(w, host).len() < needed
             && Service::of(w).writers.contains(&host)
     })
 }
 
-fn replicas_in_sync(w: &World, master: HostId) -> usize {
+/// Returns the replicas that receive a master's stream, however much they lag.
+pub fn replicas_in_sync(w: &World, master: HostId) -> Vec<HostId> {
     let is_in_sync = |&replica: &HostId| {
         w.hosts[replica].is_active()
             && are_connected(w, replica, master)
             && w.server(replica).is_some_and(|server| server.repl.is_connected())
     };
-    w.followers(master).into_iter().filter(is_in_sync).count()
+    w.followers(master).into_iter().filter(is_in_sync).collect()
 }
 
 /// Returns whether a promoted master is still waiting for the first write of a client.

@@ -20,7 +20,8 @@ use crate::world::plan::{Action, Plan};
 use crate::world::{World, host::Power};
 
 pub use clients::{
-    are_writes_unconfirmed, is_client_struggling, lacks_replicas_for_wait, struggling_clients,
+    are_writes_unconfirmed, is_client_struggling, lacks_replicas_for_wait, replicas_in_sync,
+    struggling_clients,
 };
 
 /// How far a deployment has recovered.

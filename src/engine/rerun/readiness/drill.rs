@@ -2,7 +2,7 @@
 
 use super::{Readiness, masters};
 use crate::base::{Dur, SimTime};
-use crate::check::recovery::{lacks_replicas_for_wait, time_limit};
+use crate::check::recovery::{lacks_replicas_for_wait, replicas_in_sync, time_limit};
 use crate::redis::ReplId;
 use crate::rerun::drills::StandardFault;
 use crate::service::{Availability, RunningAvailability, Service};
@@ -19,8 +19,8 @@ const CALM: Dur = Dur::secs(2);
 #[derive(Clone, Debug)]
 pub struct Drill {
     pub world: World,
-    /// For each master among the victims, its place in its stream, and the same place under each
-    /// later id of that stream. A server itself remembers only one failover.
+    /// For each master among the victims, the [place](place_to_reach) in its stream that a
+    /// successor must have reached, and the same place under each later id of that stream. A server itself remembers only one failover.
     streams: Vec<Vec<(ReplId, i64)>>,
     availability: RunningAvailability,
     /// When the copy was last looked at.
@@ -39,7 +39,7 @@ impl Drill {
     ) -> Drill {
         let (service, _) = availability.read(original);
         let dead = masters(&service).into_iter().filter(|master| nodes.contains(master));
-        let streams = dead.map(|it| Vec::from_iter(original.dataset(it).position)).collect();
+        let streams = dead.map(|it| Vec::from_iter(place_to_reach(original, it))).collect();
         let mut world = quiet_copy(original);
         for &node in nodes {
             let node = original.names.host_name(node).to_string();
@@ -85,7 +85,10 @@ impl Drill {
                 return Some(self.judge_recovery(original, &service, &availability));
             }
         }
-        Some(Readiness::NoRecovery)
+        let (service, availability) = self.availability.read(&self.world);
+        let only_wait_fails = self.looked_at.since(self.up_since) >= calm
+            && !self.judge_recovery(original, &service, &availability).is_fatal();
+        Some(if only_wait_fails { Readiness::WaitFails } else { Readiness::NoRecovery })
     }
 
     fn follow_streams(&mut self) {
@@ -122,6 +125,20 @@ impl Drill {
             Readiness::Ready { downtime }
         }
     }
+}
+
+/// Returns the place in a master's stream that all its replicas in sync have reached. The writes
+/// beyond it are on their way, and any asynchronous replica may lose them.
+fn place_to_reach(w: &World, master: HostId) -> Option<(ReplId, i64)> {
+    let (id, mut offset) = w.dataset(master).position?;
+    for replica in replicas_in_sync(w, master) {
+        if let Some((its_id, its_offset)) = w.dataset(replica).position
+            && its_id == id
+        {
+            offset = offset.min(its_offset);
+        }
+    }
+    Some((id, offset))
 }
 
 fn has_passed(w: &World, node: HostId, places: &[(ReplId, i64)]) -> bool {

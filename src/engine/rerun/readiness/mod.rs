@@ -1,5 +1,5 @@
-//! If a master, host or zone died now, would writes come back, with the data, and for new clients
-//! too? This finds out by killing it in a copy of the world. Nobody repairs anything there, and no
+//! If a master, host or zone died now, would writes come back, on a replica in sync, and for new
+//! clients too? This finds out by killing it in a copy of the world. Nobody repairs anything there, and no
 //! further step happens.
 
 mod drill;
@@ -35,10 +35,12 @@ pub enum Readiness {
     NoNewClients {
         downtime: Dur,
     },
-    /// Writes come back, on a successor that lacks a part of its master's stream.
+    /// Writes come back, on a successor that was out of sync or empty. Lag alone does not count.
     LosesData {
         downtime: Dur,
     },
+    /// A replica in sync takes over, but has too few replicas of its own for a client's WAIT.
+    WaitFails,
     NoRecovery,
 }
 
@@ -47,13 +49,18 @@ impl Readiness {
         !matches!(self, Readiness::Ready { .. })
     }
 
+    /// Returns whether a replica in sync takes over, and accepts the writes of all clients.
+    pub fn can_fail_over(self) -> bool {
+        matches!(self, Readiness::Ready { .. } | Readiness::WaitFails)
+    }
+
     /// Returns `None` if writes do not come back.
     pub fn downtime(self) -> Option<Dur> {
         match self {
             Readiness::Ready { downtime }
             | Readiness::NoNewClients { downtime }
             | Readiness::LosesData { downtime } => Some(downtime),
-            Readiness::NoRecovery => None,
+            Readiness::WaitFails | Readiness::NoRecovery => None,
         }
     }
 }

@@ -10,7 +10,7 @@ use super::conclusion::{Conclusion, Sentence};
 use super::format::capitalised;
 use super::numeric::NumericSweep;
 use super::origin::Origin;
-use super::scorecard::{self, Role, Row, Strength};
+use super::scorecard::{self, Row, Strength};
 use super::sheets::usual_phases;
 use super::statistic::Measure;
 use super::study::Study;
@@ -125,12 +125,7 @@ fn histogram(study: &Study<'_>, row: &Row, title: String) -> Chart {
 }
 
 pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
-    let title = if row.metric == Metric::FailedRequests && row.role == Role::Harm {
-        tr!("Requests that failed, hung or were lost", "失败、挂起或丢失的请求")
-    } else {
-        capitalised(&scorecard::label(study, row))
-    };
-    Axis { title, scale: row.metric.scale() }
+    Axis { title: capitalised(&scorecard::label(study, row)), scale: row.metric.scale() }
 }
 
 pub(super) fn with_titles(study: &Study<'_>, series: &Series, title: String, plot: Plot) -> Chart {

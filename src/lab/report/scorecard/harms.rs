@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::finding::JUMP;
 use super::{Amount, Case, Role, Row, SIGNIFICANCE, Side};
 use crate::lab::bounds::Value;
 use crate::lab::measure::Metrics;
 use crate::lab::metric::{self, Metric};
 use crate::lab::report::rows::TrialRow;
 use engine::rerun::HarmKind;
+use engine::rerun::judging::{self, Losses};
 use engine::service::syncs::NOTABLE_GAP;
 
 /// More clients share one row.
@@ -25,10 +25,8 @@ pub(super) fn harms(cases: &[Case<'_>], trials: &[&Metrics]) -> Vec<Metric> {
             HarmKind::LostWrites => vec![Metric::Lost, Metric::TwoMasters],
             HarmKind::Downtime if has_downtime => vec![Metric::Downtime],
             HarmKind::Downtime => vec![Metric::FirstFailover],
-            HarmKind::StuckClient => {
-                let requests = vec![Metric::FailedRequests, Metric::StaleReads];
-                [vec![Metric::NoNewClients], gaps(cases), requests].concat()
-            }
+            HarmKind::StuckClient => [vec![Metric::NoNewClients], gaps(cases)].concat(),
+            HarmKind::FailedRequests => vec![Metric::FailedRequests, Metric::StaleReads],
             HarmKind::OutOfSync if trials.iter().any(|it| Metric::AnyUnprotected.is_in(it)) => {
                 vec![Metric::AnyUnprotected, Metric::TimeToSync]
             }
@@ -82,13 +80,19 @@ pub(super) fn figures(trials: &[&Metrics]) -> Vec<Metric> {
 }
 
 pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
+    // A gap in a trial without trouble is only a client's pause between two writes.
+    let skips_pauses = matches!(metric, Metric::Gap | Metric::GapOf(_))
+        && case.variants.iter().flat_map(|(_, rows)| *rows).any(has_trouble);
     let mut sides = Vec::new();
     for (variant, &(point, rows)) in case.variants.iter().enumerate() {
         let amount = |row: &TrialRow| {
-            let value = if role == Role::Harm { harm(row, metric) } else { row.value(metric) };
+            let mut value = if role == Role::Harm { harm(row, metric) } else { row.value(metric) }?;
+            if skips_pauses && value.exact().is_some() && !has_trouble(row) {
+                value = Value::Exact(0.0);
+            }
             let never_recovers = metric::never_recovers(&row.metrics);
-            let is_final = value?.exact().is_some() && metric::has_recovered(&row.metrics);
-            Some(Amount { trial: row.trial, value: value?, never_recovers, is_final })
+            let is_final = value.exact().is_some() && metric::has_recovered(&row.metrics);
+            Some(Amount { trial: row.trial, value, never_recovers, is_final })
         };
         sides.push(Side {
             variant,
@@ -111,12 +115,10 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
 /// Returns false for a figure that is not zero even if nothing is wrong, unless something is.
 pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
     let mut trials = case.variants.iter().flat_map(|(_, rows)| *rows);
-    let is_rare = case.fault.is_some_and(|fault| fault.is_rare);
+    let counts = |kind| judging::counts(kind, case.fault);
     match metric {
-        Metric::FailedRequests | Metric::StaleReads | Metric::Gap | Metric::GapOf(_) if is_rare => {
-            false
-        }
-        Metric::Lost if is_rare => !has_only_more_to_lose(case),
+        Metric::FailedRequests | Metric::StaleReads => counts(HarmKind::FailedRequests),
+        Metric::Lost => !has_only_more_to_lose(case),
         // Otherwise, the client's gap says all.
         Metric::Stranded(_) => {
             let shares = case.variants.iter().map(|(_, rows)| {
@@ -125,7 +127,7 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
                 (count, rows.len())
             });
             let shares = Vec::from_iter(shares);
-            !is_rare
+            counts(HarmKind::StuckClient)
                 && shares.iter().any(|&(count, _)| count == 0)
                 && shares.iter().any(|&(count, all)| 2 * count > all)
         }
@@ -135,10 +137,10 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
         Metric::TwoMasters => {
             case.fault.is_none() && !trials.any(|row| Metric::Lost.is_positive(&row.metrics))
         }
-        Metric::NeedlessFailover => case.fault.is_some_and(|fault| fault.is_brief),
+        Metric::NeedlessFailover => counts(HarmKind::Failovers),
         Metric::NoNewClients => trials.any(|row| metric.is_positive(&row.metrics)),
         // A client that rarely writes has long gaps.
-        Metric::Gap | Metric::GapOf(_) => trials.any(has_trouble),
+        Metric::Gap | Metric::GapOf(_) => counts(HarmKind::StuckClient) && trials.any(has_trouble),
         // Every restart needs a short synchronisation.
         Metric::TimeToSync => case.variants.iter().any(|(_, rows)| {
             let times = rows.iter().filter_map(|row| harm(row, metric));
@@ -150,39 +152,26 @@ pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
     }
 }
 
-/// Returns whether the variant that loses most writes has only had more to lose in a second fault,
-/// because it recovered sooner from the first.
+/// Asks the rule about the variant that loses most writes, and the one that loses fewest.
 fn has_only_more_to_lose(case: &Case<'_>) -> bool {
     let [lost, downtime] = [Metric::Lost, Metric::Downtime].map(|it| row(case, &it, Role::Harm));
-    lost.extremes().zip(downtime.extremes()).is_some_and(|((least, most), (fastest, slowest))| {
-        let is_alike = most.mean() < JUMP * least.mean();
-        is_alike && most.variant == fastest.variant && slowest.mean() > fastest.mean()
-    })
+    let Some((least, most)) = lost.extremes() else { return false };
+    let thousandths = |side: &Side| (side.mean() * 1000.0) as u64;
+    let losses = |side: &Side| Losses {
+        writes: thousandths(side),
+        downtime: thousandths(&downtime.sides[side.variant]),
+    };
+    judging::has_only_more_to_lose(case.fault, losses(most), losses(least))
 }
 
-pub(in crate::lab::report) fn has_trouble(row: &TrialRow) -> bool {
+fn has_trouble(row: &TrialRow) -> bool {
     let troubles = [Metric::Outages, Metric::Failovers, Metric::FailedShare, Metric::Lost];
     troubles.iter().any(|trouble| trouble.is_positive(&row.metrics))
         || metric::family(&row.metrics, Metric::Stuck).next().is_some()
         || metric::never_recovers(&row.metrics)
 }
 
-/// Counts the requests that failed, and the writes that were lost. Some libraries never give up, so
-/// in a trial that does not recover, the writes that hang count too.
-fn futile_requests(metrics: &Metrics) -> Option<Value> {
-    Metric::FailedShare.get(metrics)?;
-    let count = |metric: Metric| metric.get(metrics).unwrap_or(0.0);
-    let failed_writes = count(Metric::WritesRefused) + count(Metric::WritesUnknown);
-    // Trials before model 22 have only counted the writes.
-    let futile = Metric::FailedRequests.get(metrics).unwrap_or(failed_writes) + count(Metric::Lost);
-    if metric::has_recovered(metrics) {
-        return Some(Value::Exact(futile));
-    }
-    let hanging = count(Metric::WritesSent) - count(Metric::WritesAcked) - failed_writes;
-    Some(Value::AtLeast(futile + hanging.max(0.0)))
-}
-
-/// Returns the harm that a metric measures in a trial.
+/// Returns a trial's value of a metric, or zero if that is no harm in this trial.
 fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
     match (metric, row.value(metric)) {
         // All else has recovered, so the replica is not waiting for a master.
@@ -195,10 +184,6 @@ fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
         (Metric::TimeToSync, Some(_)) if !Metric::FullSyncs.is_positive(&row.metrics) => {
             Some(Value::Exact(0.0))
         }
-        (Metric::TimeToSync, Some(Value::Exact(time))) => {
-            Some(Value::Exact(Metric::TimeToFullSync.get(&row.metrics).unwrap_or(time)))
-        }
-        (Metric::FailedRequests, _) => futile_requests(&row.metrics),
         (Metric::FirstFailover, None) => Some(Value::Exact(0.0)),
         (_, value) => value,
     }

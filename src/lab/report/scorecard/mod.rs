@@ -16,7 +16,6 @@ use crate::lab::metric::Metric;
 pub(crate) use comparison::{MIN_PAIRS, Verdict};
 use engine::rerun::drills::StandardFault;
 pub(crate) use finding::{Finding, Strength};
-pub(super) use harms::has_trouble;
 use harms::{figures, harms, is_harm_in, row};
 pub(super) use ranking::{Ranking, TradeOff, rank};
 pub(crate) use row::{Amount, Role, Row, Side};

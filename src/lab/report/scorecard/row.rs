@@ -81,20 +81,14 @@ impl Side {
         self.trials.iter().map(|amount| amount.value).filter(|value| value.low() > 0.0).collect()
     }
 
-    /// Returns the values above zero of the trials that recover, or of all if none does. Where the
-    /// others end only depends on the time limit.
-    pub fn usual(&self) -> Sample {
-        let recovered = self.trials.iter().filter(|amount| !amount.never_recovers);
-        let harmed = Sample::from_iter(recovered.map(|it| it.value).filter(|it| it.low() > 0.0));
-        if harmed.len() > 0 { harmed } else { self.harmed() }
-    }
-
     pub fn is_mostly_harmed(&self) -> bool {
         2 * self.harmed().len() > self.trials.len()
     }
 
+    /// Returns the median of the values above zero. One that was still growing when its trial ended
+    /// may be the highest, so the median can be a lower bound.
     pub fn typical(&self) -> Option<Value> {
-        self.usual().quantile(0.5)
+        self.harmed().quantile(0.5)
     }
 
     pub fn worst(&self) -> Option<Value> {

@@ -80,19 +80,11 @@ pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String>
         return None;
     }
     let keys = study.variant_keys();
-    let mut legend = if keys.len() > 1 {
+    Some(if keys.len() > 1 {
         tr!("Variants: {}. Baseline: the first.", "取值：{}。比较基准：第一种。", keys.join(" / "))
     } else {
         tr!("Baseline: {}.", "比较基准：{}。", study.name_in_sentence(0))
-    };
-    let mut sides = study.scorecard.rows.iter().flat_map(|row| &row.sides);
-    if sides.any(|side| (1..side.trials.len()).contains(&side.never_recovered())) {
-        legend = tr!(
-            "{legend} Medians leave out trials that never recover.",
-            "{legend}中位数不含始终未恢复的试验。"
-        );
-    }
-    Some(legend)
+    })
 }
 
 /// Says how a side compares with the first one, unless chance explains the difference well.

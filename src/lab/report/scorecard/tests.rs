@@ -263,31 +263,26 @@ fn lost_writes_can_be_the_price_of_recovering() {
 
 #[test]
 fn requests_that_hang_are_no_better_than_those_that_fail() {
-    // No write hangs in a trial that has recovered.
+    // Requests only hang in a trial that has not recovered, whose counts are lower bounds.
     let sent = [(Metric::Outages, 1.0), (Metric::Recovered, 0.0), (Metric::WritesSent, 1000.0)];
-    let failing =
-        [(Metric::WritesAcked, 990.0), (Metric::WritesRefused, 10.0), (Metric::FailedShare, 0.01)];
-    let hanging = [(Metric::WritesAcked, 960.0), (Metric::FailedShare, 0.0)];
+    let failing = [(Metric::WritesAcked, 990.0), (Metric::FailedRequests, 10.0)];
+    let hanging = [(Metric::WritesAcked, 960.0), (Metric::FailedRequests, 0.0)];
     let scorecard = steady([&[&sent[..], &failing].concat(), &[&sent[..], &hanging].concat()]);
     let [row] = scorecard.rows_of(&Metric::FailedRequests)[..] else { panic!("one row") };
-    assert_eq!(Vec::from_iter(row.sides.iter().map(Side::mean)), [10.0, 40.0]);
+    assert_eq!(Vec::from_iter(row.sides.iter().map(Side::mean)), [10.0, 0.0]);
     assert!(row.excess(0, 1).is_none());
 }
 
 #[test]
-fn a_lost_write_is_no_better_than_a_failed_one() {
-    let trial = |failed: f64, lost| {
-        [
-            (Metric::WritesSent, 1000.0),
-            (Metric::WritesAcked, 1000.0 - failed),
-            (Metric::WritesRefused, failed),
-            (Metric::FailedShare, failed / 1000.0),
-            (Metric::Lost, lost),
-        ]
-    };
-    let scorecard = steady([&trial(710.0, 90.0), &trial(770.0, 30.0)]);
+fn lost_writes_are_not_failed_requests() {
+    let scorecard = steady([
+        &[(Metric::FailedRequests, 1250.0), (Metric::Lost, 3250.0)],
+        &[(Metric::FailedRequests, 4500.0), (Metric::Lost, 0.0)],
+    ]);
+    let [row] = scorecard.rows_of(&Metric::FailedRequests)[..] else { panic!("one row") };
+    assert_eq!(Vec::from_iter(row.sides.iter().map(Side::mean)), [1250.0, 4500.0]);
     assert_eq!(lead(&scorecard), Some((Metric::Lost, 0)));
-    assert_eq!(price(&scorecard), None);
+    assert_eq!(price(&scorecard), Some(Metric::FailedRequests));
 }
 
 #[test]

@@ -220,7 +220,7 @@ impl Examiner {
                 Some(Objection::TooFewReplicas)
             }
             _ if !self.differences.is_empty() => None,
-            (Readiness::NoRecovery, _) => Some(Objection::NoRecovery),
+            (Readiness::WaitFails | Readiness::NoRecovery, _) => Some(Objection::NoRecovery),
             (Readiness::NoNewClients { .. }, _) => Some(Objection::NoNewClients),
             (Readiness::LosesData { .. }, _) => Some(Objection::LosesData),
             (Readiness::Ready { .. }, _) => None,

@@ -17,11 +17,10 @@ use super::super::proxy::{Proxies, Words};
 use super::super::real::{self, Servers};
 use super::normalise::{printed, requests, shape};
 use super::{MEMBERS, N1};
+use crate::support::hang;
 use crate::support::{Cluster, SETTINGS};
 
 const NODES: usize = 8;
-/// Maximum duration of one run.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The result of a run: exit code, output, and the commands that each node received.
 struct Run {
@@ -153,7 +152,7 @@ impl Pair {
         let mut child = command.spawn().expect("redis-cli starts");
         child.stdin.take().expect("a pipe").write_all(input.as_bytes()).expect("a reader");
         let waiter = std::thread::spawn(move || child.wait_with_output().expect("redis-cli ends"));
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + hang::LIMIT;
         while !waiter.is_finished() {
             assert!(Instant::now() < deadline, "redis-cli {line} does not end");
             std::thread::sleep(Duration::from_millis(5));
@@ -174,7 +173,7 @@ impl Pair {
         let w = &mut self.sim.world;
         let from = w.trace.events.len();
         w.run_redis_cli(&words, &answers);
-        let limit = w.now() + Dur::secs(PATIENCE.as_secs());
+        let limit = w.now() + Dur::secs(hang::LIMIT.as_secs());
         while w.tools().last().and_then(|t| t.exit_code()).is_none() {
             assert!(w.now() < limit && w.step(), "the simulated redis-cli {line} does not end");
         }
@@ -200,7 +199,7 @@ impl Pair {
 
     /// Waits until all members agree about slots and replication is in sync, on both sides.
     pub fn settle(&mut self) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + hang::LIMIT;
         for side in SIDES {
             while !self.is_settled(side) {
                 assert!(Instant::now() < deadline, "{side:?}: the nodes do not agree");

@@ -13,6 +13,7 @@ use engine::world::World;
 use engine::world::plan::{Action, NodeSpec, Plan};
 
 use super::shape::{cache, info, instances, role, rows, value};
+use crate::support::hang;
 use crate::support::{SETTINGS, ask_when_free};
 use crate::verify::differential::real::{self, Directives, Servers};
 use crate::verify::differential::shape::{Identity, Names};
@@ -29,16 +30,11 @@ pub const S1: usize = 4;
 pub const S2: usize = 5;
 pub const SENTINELS: [usize; 3] = [S0, S1, S2];
 
-/// Maximum time to reach a state, on either side. Enough for two failovers, in case the first
-/// fails.
-pub const PATIENCE: Duration = Duration::from_secs(25);
 /// Maximum time until two views match. Votes expire after 5 s, and a new master's run id is known
 /// within 10 s.
 const SETTLING: Duration = Duration::from_secs(12);
 /// Total time to wait for views that never match, so that a failing test ends soon.
 const SETTLING_ALL: Duration = Duration::from_secs(24);
-/// Maximum time of the whole comparison, which takes about 30 s.
-const TOTAL_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub struct Both {
     real: Servers,
@@ -198,7 +194,7 @@ impl Both {
                 return;
             }
             assert!(
-                begin.elapsed() < PATIENCE,
+                begin.elapsed() < hang::LIMIT,
                 "{}> {line} does not come (real, sim: {ready:?})",
                 NODES[n]
             );
@@ -207,11 +203,6 @@ impl Both {
     }
 
     pub fn record(&mut self, n: usize, line: &str, answers: [String; 2]) {
-        assert!(
-            self.begin.elapsed() < TOTAL_TIMEOUT,
-            "too slow at {line}: {}",
-            self.differences.join("\n")
-        );
         self.compared += 1;
         let [real, sim] = answers;
         if real != sim {

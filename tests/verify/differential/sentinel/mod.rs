@@ -16,8 +16,9 @@ use engine::resp::{Protocol, Value};
 
 use super::shape::Names;
 use super::{REAL, SIM};
+use crate::support::hang;
 use crate::support::require_redis;
-use both::{Both, MASTER, NODES, PATIENCE, R1, R2, S0, S1, S2, SENTINELS};
+use both::{Both, MASTER, NODES, R1, R2, S0, S1, S2, SENTINELS};
 use lines::{NON_SENTINEL_COMMANDS, REFUSED};
 use shape::{info, instances, role, rows, value};
 
@@ -99,7 +100,7 @@ fn states(both: &mut Both, side: usize, n: usize) -> Vec<String> {
     const LOOK: Duration = Duration::from_millis(5);
     let mut seen = Vec::<String>::new();
     let mut waited = Duration::ZERO;
-    while waited < PATIENCE {
+    while waited < hang::LIMIT {
         let begin = Instant::now();
         let row = rows(&both.ask(side, n, "SENTINEL MASTER mymaster")).remove(0);
         let state = value(&row, "failover-state").to_string();

@@ -15,7 +15,7 @@ impl Scene<'_> {
             Readiness::LosesData { .. } => {
                 Phrase::new(tr!(self.lang, "! data at risk", "! 数据有风险"), Ink::Warn).or("!")
             }
-            Readiness::NoNewClients { .. } | Readiness::NoRecovery => {
+            Readiness::NoNewClients { .. } | Readiness::WaitFails | Readiness::NoRecovery => {
                 Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
             }
         })
@@ -42,7 +42,7 @@ impl Scene<'_> {
     pub(super) fn lesson_on_protection(&self) -> Option<&'static str> {
         match self.worst_prospect()?.readiness {
             Readiness::Ready { .. } => None,
-            Readiness::LosesData { .. } => Some("lessons/20-lost-writes"),
+            Readiness::LosesData { .. } | Readiness::WaitFails => Some("lessons/20-lost-writes"),
             Readiness::NoRecovery if self.is_cluster() => Some("lessons/19-failed-slots"),
             Readiness::NoNewClients { .. } | Readiness::NoRecovery => Some("lessons/15-quorum"),
         }
@@ -55,8 +55,14 @@ impl Scene<'_> {
             Readiness::Ready { downtime } => return Some(self.explain_readiness(downtime)),
             Readiness::LosesData { .. } => tr!(
                 self.lang,
-                "If {} died now, a replica would take over without the latest writes.",
-                "如果 {} 现在宕机，接替它的从节点会缺少最近的写入。",
+                "If {} died now, a replica that is out of sync would take over.",
+                "如果 {} 现在宕机，接替它的会是一个没有同步的从节点。",
+                self.name(worst.master.index())
+            ),
+            Readiness::WaitFails => tr!(
+                self.lang,
+                "If {} died now, its successor would have too few replicas for WAIT.",
+                "如果 {} 现在宕机，接替者的从节点不够，WAIT 会一直失败。",
                 self.name(worst.master.index())
             ),
             Readiness::NoNewClients { .. } | Readiness::NoRecovery => {

@@ -162,7 +162,7 @@ impl History {
     }
 
     /// Returns the number of commands that have failed, timed out or been dropped.
-    pub(crate) fn failures(&self) -> u64 {
+    pub fn failures(&self) -> u64 {
         let Counts { refused, unknown, reads_failed, dropped, .. } = self.counts;
         refused + unknown + reads_failed + dropped
     }
