@@ -90,3 +90,31 @@ fn slots_are_served_when_the_new_master_stops_refusing() {
     let row = &report["trials"][0];
     assert!((7000.0..7100.0).contains(&number(&row["metrics"]["slots_served"])), "{row}");
 }
+
+/// Returns the first row of the scorecard with this metric.
+fn score<'a>(report: &'a Value, metric: &str) -> &'a Value {
+    let mut rows = report["scorecard"].as_array().expect("a scorecard").iter();
+    rows.find(|row| row["metric"] == metric).unwrap_or_else(|| panic!("no row has {metric}"))
+}
+
+#[test]
+fn the_scorecard_has_the_figures_of_the_trials() {
+    let report = Lab::new(&[super::PARTITION]).json("t.toml --trials 1");
+    let metrics = &report["trials"][0]["metrics"];
+    assert!(number(&metrics["n_writes_lost"]) > 0.0);
+    for name in ["n_requests_failed", "n_writes_lost", "total_downtime"] {
+        assert_eq!(score(&report, name)["worst"].as_f64().unwrap_or(0.0), metrics[name], "{name}");
+    }
+}
+
+#[test]
+fn a_gap_counts_only_in_trials_in_which_something_failed() {
+    let any_node = "step = [{ at = '1s', do.kill = 'any node' }]";
+    let lab = Lab::new(&[CLUSTER, super::APP, any_node]);
+    for options in ["", "--metric longest_gap"] {
+        let report = lab.json(&format!("t.toml --trials 6 {options}"));
+        let outage = score(&report, "total_downtime");
+        assert!((1.0..6.0).contains(&number(&outage["harmed"])), "{outage}");
+        assert_eq!(score(&report, "longest_gap")["harmed"], outage["harmed"]);
+    }
+}

@@ -9,7 +9,10 @@ use engine::base::tr;
 use engine::rerun::gain::is_reduced;
 use engine::rerun::{Amount, Evidence, HarmKind, Rerun};
 
-const MAX_CHANGE_WIDTH: usize = 40;
+/// Settings share a cell up to this width.
+const MAX_CHANGE_WIDTH: usize = 36;
+/// A wider setting is wrapped, if the figures need the room.
+const UNWRAPPED_WIDTH: usize = 39;
 
 /// Adds at most `max_rows` changes that helped, and a line for all others, which `-v` lists. With
 /// no room for a row, sentences describe the first change.
@@ -43,7 +46,7 @@ pub(super) fn add(report: &mut Report, hindsight: &Hindsight, max_rows: usize) {
 fn add_table(report: &mut Report, hindsight: &Hindsight, helps: &[Help]) {
     let original = &hindsight.original;
     let mut columns = vec![
-        Column::fixed(tr!("change (--set)", "改动（--set）")),
+        Column::narrow(tr!("change (--set)", "改动（--set）"), UNWRAPPED_WIDTH),
         Column::right(tr!("downtime", "累计不可用")),
         Column::right(tr!("lost writes", "丢失写入")),
         Column::right(tr!("longest gap", "最长中断")),
@@ -142,24 +145,29 @@ fn add_change(table: &mut Table, tone: Tone, change: &Change, run: &Rerun, origi
 
 fn row(change: Cell, run: &Rerun, original: &Rerun) -> Vec<Cell> {
     let [downtime, lost, gap, failed] = figures(run);
-    let [old_downtime, _, old_gap, old_failed] = figures(original);
+    let [old_downtime, _, old_gap, _] = figures(original);
     // Runs give up at different times, so two figures that are still growing would not compare.
-    let cell = |kind, new: Amount, old: Amount| {
+    let time = |new: Amount, old: Amount| {
         if new.is_open && old.is_open {
             Cell::from(tr!("ongoing", "未恢复"))
         } else {
-            amount_text(kind, new).into()
+            amount_text(HarmKind::Downtime, new).into()
         }
     };
-    let mut cells = vec![change, cell(HarmKind::Downtime, downtime, old_downtime)];
+    let mut cells = vec![change, time(downtime, old_downtime)];
     if is_measured(run, HarmKind::LostWrites) {
         cells.push(amount_text(HarmKind::LostWrites, lost).into());
-        cells.push(cell(HarmKind::StuckClient, gap, old_gap));
+        cells.push(time(gap, old_gap));
     } else {
         cells.extend([Cell::default(), Cell::default()]);
     }
     if is_measured(original, HarmKind::FailedRequests) {
-        cells.push(cell(HarmKind::FailedRequests, failed, old_failed));
+        // A count that is still growing only shows when the run gave up. Its share compares.
+        cells.push(if failed.is_open {
+            format!("{}%", run.harm.failed_percent()).into()
+        } else {
+            amount_text(HarmKind::FailedRequests, failed).into()
+        });
     }
     cells
 }

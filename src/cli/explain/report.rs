@@ -45,10 +45,31 @@ fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> 
         add_mishaps(&mut report, w);
     }
     answer::add(&mut report, w, summary, &run.ending, size);
+    if size != StorySize::Minimal {
+        add_quick_return(&mut report, w, summary);
+    }
     report.blank();
     run.ending.add_state(&mut report, &summary.lost);
     add_details(&mut report, w, summary);
     report
+}
+
+/// Says why no failover began, if the only master that was away came back too soon for one.
+fn add_quick_return(report: &mut Report, w: &World, summary: &Summary) {
+    let [restart] = &summary.restarts[..] else { return };
+    let absence = restart.to.since(restart.from);
+    let timeout = w.plan.detection_time();
+    let has_failover = !summary.failovers.is_empty() || !summary.attempts.is_empty();
+    if has_failover || absence >= timeout || !(w.is_cluster() || w.plan.has_sentinels()) {
+        return;
+    }
+    let name = if w.is_cluster() { "cluster-node-timeout" } else { "down-after-milliseconds" };
+    let master = &restart.master;
+    let timeout = timeout.readable();
+    report.text(tr!(
+        "No failover began, because {master} was back within {name} ({timeout}).",
+        "{master} 在 {name}（{timeout}）之内就恢复了，所以没有发起故障转移。"
+    ));
 }
 
 /// Returns the story, followed by what further runs have found.

@@ -82,7 +82,25 @@ pub struct Harm {
     /// In the order of [`HarmKind::ALL`].
     amounts: [Amount; HarmKind::ALL.len()],
     has_writer: bool,
-    has_app: bool,
+    requests: Option<Requests>,
+}
+
+/// The requests of all applications that have ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Requests {
+    succeeded: u64,
+    failed: u64,
+}
+
+impl Requests {
+    /// Returns `None` without an application.
+    fn of(w: &World) -> Option<Requests> {
+        w.apps().next()?;
+        Some(Requests {
+            succeeded: w.apps().map(|app| app.history.latencies.count()).sum(),
+            failed: w.apps().map(|app| app.history.failures()).sum(),
+        })
+    }
 }
 
 impl Harm {
@@ -99,6 +117,7 @@ impl Harm {
         let lost_keys = book.lost_data(w).iter().map(|lost| lost.keys).sum();
         let writes = ledger(w, book, None);
         let stuck = stuck_time(w, &availability);
+        let requests = Requests::of(w);
         let amounts = HarmKind::ALL.map(|kind| match kind {
             HarmKind::NoRecovery => {
                 Amount { value: 0, is_open: is_endless, is_notable: is_endless }
@@ -110,7 +129,7 @@ impl Harm {
             }
             HarmKind::StuckClient => stuck,
             HarmKind::FailedRequests => {
-                let failed = failed_requests(w);
+                let failed = requests.map_or(0, |it| it.failed);
                 let is_open = failed > 0 && (is_endless || stuck.is_open);
                 Amount { is_open, ..Amount::plain(failed) }
             }
@@ -119,7 +138,7 @@ impl Harm {
             HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
             HarmKind::Latency => Amount::plain(median_latency(w).0),
         });
-        Harm { amounts, has_writer: writes.sent > 0, has_app: w.apps().next().is_some() }
+        Harm { amounts, has_writer: writes.sent > 0, requests }
     }
 
     /// Returns how much of a harm was seen. Zero does not say that it was looked for.
@@ -131,7 +150,7 @@ impl Harm {
         let amount = self.amount(kind);
         let is_watched = match kind {
             HarmKind::LostWrites | HarmKind::StuckClient => self.has_writer,
-            HarmKind::FailedRequests => self.has_app,
+            HarmKind::FailedRequests => self.requests.is_some(),
             _ => true,
         };
         if amount.weight() > 0 {
@@ -141,6 +160,11 @@ impl Harm {
         } else {
             Evidence::Absent
         }
+    }
+
+    /// Returns the share of the requests that failed, rounded up to a whole percent.
+    pub fn failed_percent(&self) -> u64 {
+        self.requests.map_or(0, |it| (100 * it.failed).div_ceil((it.failed + it.succeeded).max(1)))
     }
 
     /// Returns the kinds that are worth a mention, the worst first.
@@ -158,10 +182,6 @@ fn lost_writes(lost: u64, service: &Service, length: RunLength) -> Amount {
 fn stuck_time(w: &World, availability: &Availability) -> Amount {
     let Some(&worst) = availability.stuck_clients(w).first() else { return Amount::default() };
     Amount { value: worst.span.length().0, is_open: !worst.span.is_over, is_notable: true }
-}
-
-fn failed_requests(w: &World) -> u64 {
-    w.apps().map(|app| app.history.failures()).sum()
 }
 
 fn time_out_of_sync(w: &World) -> Amount {

@@ -3,7 +3,7 @@
 use toml::{Table, Value};
 
 use super::keys::{TABLE_LISTS, keys_of};
-use engine::base::{Error, error};
+use engine::base::{Dur, Error, error};
 
 /// A change to one key.
 #[derive(Clone, Copy)]
@@ -68,7 +68,10 @@ fn set_in_list(
     }
     let is_next_index = path.is_empty() && edit.key.parse() == Ok(items.len());
     if is_next_index && let Some(item @ Value::Table(_)) = edit.value {
-        items.push(item.clone());
+        // Steps have to be in the order of their times.
+        let at = |item: &Value| Dur::parse(item.get("at")?.as_str()?).ok();
+        let later = items.iter().position(|other| at(item).is_some() && at(other) > at(item));
+        items.insert(later.unwrap_or(items.len()), item.clone());
         return Ok(false);
     }
     let (chosen, rest) = match path.split_first() {

@@ -93,3 +93,51 @@ fn explaining_a_failover_with_all_drills_costs_at_most_150_trials() {
     assert_eq!(answer["faults_untried"], 0);
     assert!(answer["events"].as_u64() <= one_trial.map(|events| 150 * events), "{answer}");
 }
+
+/// Returns the words of the table's row that begins with this text.
+fn row<'a>(report: &'a str, start: &str) -> Vec<&'a str> {
+    let row = report.lines().find(|line| line.trim_start().starts_with(start));
+    row.unwrap_or_else(|| panic!("no row {start} in:\n{report}")).split_whitespace().collect()
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn wait_is_listed_with_the_requests_that_it_makes_fail() {
+    let words = ["explain", "lag.toml", "--no-plan", "--budget", "3000000"];
+    let report = in_inputs("causes", &words);
+    let failed = |start| -> f64 {
+        let cell = row(&report.out, start).pop().expect("a cell");
+        cell.replace(',', "").parse().unwrap_or_else(|_| panic!("{}", report.out))
+    };
+    assert!(failed("client.wait=1") > 3.0 * failed("none"), "{}", report.out);
+    let run = in_inputs("causes", &["run", "lag.toml", "--format", "json"]);
+    let run: Value = serde_json::from_str(&run.out).expect("JSON");
+    assert_eq!(run["requests"]["failed"].as_f64(), Some(failed("none")));
+    report.has(&["did nothing"]);
+    report.lacks(&["No gain confirmed", "Something got worse"]);
+    in_inputs("causes", &[&words[..], &["-v"]].concat()).lacks(&["library=plain"]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn a_replica_that_only_leaves_more_writes_to_lose_has_no_such_drawback() {
+    let answer = reruns("one-replica.toml", "20000000", &[]);
+    assert_eq!(answer["faults_untried"], 0);
+    let drawbacks = help(&answer, &["replicas-per-master=2"])["price"].to_string();
+    assert!(!drawbacks.contains("lost writes"), "{drawbacks}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn a_planned_stop_is_tried_with_a_handover() {
+    let words = ["explain", "pod-deleted.toml", "--no-plan", "--budget", "1500000"];
+    let report = in_inputs("causes", &[&words[..], &["--set", "version=valkey-9.1"]].concat());
+    report.has(&[
+        "No failover began, because n1 was back within cluster-node-timeout (15 s).",
+        "shutdown-on-sigterm=failover",
+        "n1 hands over first",
+    ]);
+    let report = in_inputs("causes", &words);
+    report.has(&["n1 hands over first"]);
+    report.lacks(&["shutdown-on-sigterm"]);
+}

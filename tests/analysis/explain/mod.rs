@@ -23,6 +23,8 @@ transcripts![
     outages,
     own_times,
     partitions,
+    #[ignore = "slow: .ci/run long"]
+    repairs,
     rerun_reports,
     sentinel_failovers,
     sentinel_trouble,

@@ -3,10 +3,15 @@
 use std::io::Write as _;
 use std::net::TcpStream;
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::{Served, text};
 use crate::support::hang::{SECONDS_BEYOND_LIMIT, eventually};
+
+/// A clock that gains this many seconds on the real one has skipped them.
+const SKIP_S: f64 = 5.0;
+/// About the longest node timeout whose failover `auto` foresees at once.
+pub(super) const LONG_TIMEOUT: &str = "cluster-node-timeout=110000";
 
 /// Sends a request whose reply is never read.
 pub(super) fn wait_at(port: u16, request: &str) -> TcpStream {
@@ -22,10 +27,10 @@ fn seconds(served: &Served) -> f64 {
 /// Leaves the clients waiting for a moment, and returns whether the clock has gained on the real
 /// one. A busy machine can only make it fall behind.
 fn is_skipping(served: &Served) -> bool {
-    let real = std::time::Instant::now();
+    let real = Instant::now();
     let before = seconds(served);
     sleep(Duration::from_millis(300));
-    seconds(served) - before - real.elapsed().as_secs_f64() >= 5.0
+    seconds(served) - before - real.elapsed().as_secs_f64() >= SKIP_S
 }
 
 #[track_caller]
@@ -33,17 +38,20 @@ pub(super) fn assert_nothing_is_skipped(served: &Served) {
     assert!(!is_skipping(served), "time was skipped");
 }
 
-pub(super) fn assert_n4_replaces_n1(served: &Served) {
+/// Fails unless the simulated clock gains on the real one meanwhile.
+pub(super) fn assert_skips_until_n4_replaces_n1(served: &Served, begin_wait: impl FnOnce()) {
+    let real = Instant::now();
+    let before = seconds(served);
+    begin_wait();
     let master = || text(&served.send_control("master-of hello"));
     eventually(|| master() != "n1");
     assert_eq!(master(), "n4");
+    assert!(seconds(served) - before > real.elapsed().as_secs_f64() + SKIP_S, "nothing is skipped");
 }
 
 #[test]
 fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
-    // In real time, the failover would take longer than this test waits for it.
-    let timeout = format!("cluster-node-timeout={}", SECONDS_BEYOND_LIMIT * 1000);
-    let served = Served::start(&["--speed", "auto", "--config", &timeout]);
+    let served = Served::start(&["--speed", "auto", "--config", LONG_TIMEOUT]);
     assert_eq!(text(&served.send_control("speed")), "auto");
     let consumer = wait_at(served.port + 2, "BLPOP greeting 0");
     assert_nothing_is_skipped(&served);
@@ -52,8 +60,7 @@ fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
     let _reader = wait_at(served.port, "GET hello");
     assert_nothing_is_skipped(&served);
 
-    drop(consumer);
-    assert_n4_replaces_n1(&served);
+    assert_skips_until_n4_replaces_n1(&served, || drop(consumer));
     assert!(eventually(|| !is_skipping(&served)), "time is skipped after the failover");
 }
 

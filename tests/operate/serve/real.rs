@@ -2,9 +2,10 @@
 
 use redis::{Value, cmd};
 
-use super::clock::{assert_n4_replaces_n1, assert_nothing_is_skipped, wait_at};
+use super::clock::{
+    LONG_TIMEOUT, assert_nothing_is_skipped, assert_skips_until_n4_replaces_n1, wait_at,
+};
 use super::{Served, text};
-use crate::support::hang::SECONDS_BEYOND_LIMIT;
 use crate::support::program::{output, program};
 use crate::verify::virtual_time::servers;
 
@@ -61,12 +62,11 @@ fn control_commands_follow_a_login_and_a_subscription() {
 #[ignore = "needs real servers: .ci/run servers"]
 fn auto_skips_a_failover_but_no_outage_without_an_end() {
     let server = servers().remove(0);
-    let timeout = format!("cluster-node-timeout={}", SECONDS_BEYOND_LIMIT * 1000);
-    let words = ["--speed", "auto", "--config", &timeout];
+    let words = ["--speed", "auto", "--config", LONG_TIMEOUT];
     let served = Served::start(&[&words[..], &["--server", &server.path]].concat());
     served.send_control("pause n1");
-    let reader = wait_at(served.port, "GET hello");
-    assert_n4_replaces_n1(&served);
+    let mut reader = None;
+    assert_skips_until_n4_replaces_n1(&served, || reader = Some(wait_at(served.port, "GET hello")));
     drop(reader);
 
     served.send_control("pause n4");

@@ -351,6 +351,10 @@ fn finish_migration(
     let set = |state: &str, node: HostId| {
         [StepArgument::of(slot), StepArgument::of(state), StepArgument::Id(node)]
     };
+    if awaits_former_owner(w, target, slot, source) {
+        operator.wait(Condition::KnowsMaster { node: target, master: source })?;
+        operator.command(target, "CLUSTER SETSLOT", set("node", source));
+    }
     // Earlier steps may have changed roles, which both ends have to learn first.
     if operator.steps().next().is_some() {
         operator.wait(Condition::KnowsMaster { node: target, master: source })?;
@@ -365,6 +369,15 @@ fn finish_migration(
     operator.command(source, "CLUSTER SETSLOT", set("node", target));
     // Replicas close the slot when their masters' commands reach them.
     operator.wait(Condition::ClusterOk(source))
+}
+
+/// Returns whether a node still imports a slot from a master that `owner` has replaced. It ignores
+/// all claims to that slot meanwhile, so its cluster may stay down.
+fn awaits_former_owner(w: &World, node: HostId, slot: u16, owner: HostId) -> bool {
+    w.bus(node).is_some_and(|bus| {
+        let known_owner = bus.owners.get(slot).and_then(|id| w.names.owner(id));
+        bus.importing_from.contains_key(&slot) && known_owner.is_some_and(|known| known != owner)
+    })
 }
 
 /// Returns the master to which a slot of `source` has to move. `None` if the slot can stay.
@@ -382,7 +395,9 @@ fn migration_target(
         }
         if w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot)) {
             holders.push(node);
-        } else if bus.importing_from.contains_key(&slot) {
+        } else if bus.importing_from.contains_key(&slot)
+            && !awaits_former_owner(w, node, slot, source)
+        {
             importer = Some(node);
         }
     }

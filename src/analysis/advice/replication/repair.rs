@@ -20,6 +20,7 @@ pub(in crate::analysis::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Restore, run: restore_the_masters },
     Approach { intent: Intent::Replace, run: fail_over_and_restore },
     Approach { intent: Intent::Replace, run: restore_the_sentinels },
+    Approach { intent: Intent::Replace, run: fail_over_and_restore_sentinels_first },
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, best_candidate) },
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, second_master) },
     Approach { intent: Intent::Fallback, run: fail_over_without_repairs },
@@ -41,6 +42,11 @@ fn sets_without_master(operator: &Operator<'_>) -> Vec<ReplicationSet> {
     sets
 }
 
+fn absent_sentinels(w: &World, sets: &[ReplicationSet]) -> Vec<HostId> {
+    let sentinels = sets.iter().flat_map(|set| &set.sentinels).copied();
+    sentinels.filter(|&sentinel| !w.hosts[sentinel].is_active()).collect()
+}
+
 fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let sets = sets_without_master(operator);
     if sets.is_empty() {
@@ -60,9 +66,7 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
 
 /// Brings back only the sentinels at first, so that they can fail over by themselves.
 fn restore_the_sentinels(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
-    let sets = sets_without_master(operator);
-    let mut absent = Vec::from_iter(sets.into_iter().flat_map(|set| set.sentinels));
-    absent.retain(|&sentinel| !operator.world().hosts[sentinel].is_active());
+    let absent = absent_sentinels(operator.world(), &sets_without_master(operator));
     if absent.is_empty() {
         return Err(DeadEnd);
     }
@@ -122,6 +126,31 @@ fn restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
 
 fn fail_over_and_restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     request_failovers(operator)?;
+    restore(operator)
+}
+
+/// A sentinel that comes back still names the former master, so that master has to stay away until
+/// it has learned better. Only a run has clients that show the difference.
+fn fail_over_and_restore_sentinels_first(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
+    let sets = sets_without_master(operator);
+    let absent = absent_sentinels(operator.world(), &sets);
+    if absent.is_empty() || !operator.is_in_a_run() {
+        return Err(DeadEnd);
+    }
+    request_failovers(operator)?;
+    operator.bring_back(&absent)?;
+    // No step may name a master that the sentinels were free to choose. Once a sentinel has found
+    // the former master down, any working master is the new one.
+    let is_choice_open = operator.steps().any(|step| !step.open_choice().is_empty());
+    if is_choice_open {
+        operator.act(RemedyStep::Sleep(operator.world().plan.detection_time() * 2));
+    }
+    for set in sets {
+        let master = if is_choice_open { None } else { set.masters(operator.world()).next() };
+        for &sentinel in set.sentinels.iter().filter(|sentinel| absent.contains(sentinel)) {
+            operator.wait(Condition::Monitors { sentinel, group: set.group.clone(), master })?;
+        }
+    }
     restore(operator)
 }
 

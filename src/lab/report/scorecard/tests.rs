@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::lab::binomial::{quantile_ranks, share_interval};
+use crate::lab::bounds::Value;
 use crate::lab::measure::Metrics;
 use crate::lab::stats::{Summary, sorted};
 use crate::support::sweep;
@@ -283,6 +284,22 @@ fn lost_writes_are_not_failed_requests() {
     assert_eq!(Vec::from_iter(row.sides.iter().map(Side::mean)), [1250.0, 4500.0]);
     assert_eq!(lead(&scorecard), Some((Metric::Lost, 0)));
     assert_eq!(price(&scorecard), Some(Metric::FailedRequests));
+}
+
+#[test]
+fn a_trial_that_never_recovers_counts_as_the_longest_in_a_median() {
+    let median = |endless: u64| {
+        let amount = |trial: u64| {
+            let never_recovers = trial < endless;
+            let value =
+                if never_recovers { Value::AtLeast(120.0) } else { Value::Exact(trial as f64) };
+            Amount { trial, value, never_recovers, is_final: !never_recovers }
+        };
+        let trials = (0..9).map(amount).collect();
+        Side { variant: 0, point: 0, trials, has_run: true, has_formed: true }.typical()
+    };
+    assert_eq!(median(4), Some(Value::Exact(8.0)));
+    assert_eq!(median(5), Some(Value::AtLeast(120.0)));
 }
 
 #[test]

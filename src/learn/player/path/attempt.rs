@@ -160,3 +160,17 @@ impl Attempts {
         self.all.push(attempt);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_the_attempts_of_release_9() {
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/released/9/attempts");
+        let attempts = Attempts::read(&std::fs::read_to_string(file).expect("a file"));
+        assert_eq!(attempts.unknown, "");
+        assert_eq!(attempts.latest().expect("an attempt").hints, [0]);
+        assert!(attempts.text().contains("n2> cluster keyslot kept:for:later"));
+    }
+}
