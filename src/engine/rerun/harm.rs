@@ -25,6 +25,9 @@ pub enum HarmKind {
     Downtime,
     /// The time for which the worst of the stuck clients could not write, in µs.
     StuckClient,
+    /// The number of requests that were refused, timed out or were dropped. Every outage has some,
+    /// so they are never notable in themselves.
+    FailedRequests,
     /// The longest time for which a replica gave no protection, in µs.
     OutOfSync,
     /// The number of slots that stay down, or else their mean during the outages.
@@ -36,12 +39,13 @@ pub enum HarmKind {
 }
 
 impl HarmKind {
-    pub const ALL: [HarmKind; 9] = [
+    pub const ALL: [HarmKind; 10] = [
         HarmKind::NoRecovery,
         HarmKind::LostData,
         HarmKind::LostWrites,
         HarmKind::Downtime,
         HarmKind::StuckClient,
+        HarmKind::FailedRequests,
         HarmKind::OutOfSync,
         HarmKind::Slots,
         HarmKind::Failovers,
@@ -78,6 +82,22 @@ pub struct Harm {
     /// In the order of [`HarmKind::ALL`].
     amounts: [Amount; HarmKind::ALL.len()],
     has_writer: bool,
+    requests: Option<Requests>,
+}
+
+/// The requests of all applications that have ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Requests {
+    succeeded: u64,
+    failed: u64,
+}
+
+impl Requests {
+    /// Returns `None` without an application.
+    fn of(writes: &Writes) -> Option<Requests> {
+        let all = writes.requests();
+        writes.has_apps().then(|| Requests { succeeded: all.succeeded(), failed: all.failed() })
+    }
 }
 
 impl Harm {
@@ -92,6 +112,8 @@ impl Harm {
             if is_down { service.unserved.len().into() } else { mean_slots_down(&availability) };
         let is_endless = is_down || are_writes_unconfirmed(w);
         let lost_keys = writes.lost_keys();
+        let stuck = stuck_time(w, &availability);
+        let requests = Requests::of(writes);
         let amounts = HarmKind::ALL.map(|kind| match kind {
             HarmKind::NoRecovery => {
                 Amount { value: 0, is_open: is_endless, is_notable: is_endless }
@@ -101,13 +123,18 @@ impl Harm {
             HarmKind::Downtime => {
                 Amount { value: downtime.0, is_open: is_down, is_notable: is_long }
             }
-            HarmKind::StuckClient => stuck_time(w, &availability),
+            HarmKind::StuckClient => stuck,
+            HarmKind::FailedRequests => {
+                let failed = requests.map_or(0, |it| it.failed);
+                let is_open = failed > 0 && (is_endless || stuck.is_open);
+                Amount { is_open, ..Amount::plain(failed) }
+            }
             HarmKind::OutOfSync => time_out_of_sync(w),
             HarmKind::Slots => Amount { is_notable: is_long, ..Amount::plain(slots) },
             HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
             HarmKind::Latency => Amount::plain(median_latency(w).0),
         });
-        Harm { amounts, has_writer: writes.is_measured() }
+        Harm { amounts, has_writer: writes.is_measured(), requests }
     }
 
     /// Returns how much of a harm was seen. Zero does not say that it was looked for.
@@ -117,14 +144,23 @@ impl Harm {
 
     pub fn evidence(&self, kind: HarmKind) -> Evidence<Amount> {
         let amount = self.amount(kind);
-        let needs_writer = matches!(kind, HarmKind::LostWrites | HarmKind::StuckClient);
+        let is_watched = match kind {
+            HarmKind::LostWrites | HarmKind::StuckClient => self.has_writer,
+            HarmKind::FailedRequests => self.requests.is_some(),
+            _ => true,
+        };
         if amount.weight() > 0 {
             Evidence::Seen(amount)
-        } else if needs_writer && !self.has_writer {
+        } else if !is_watched {
             Evidence::NotMeasured(BlindSpot::NoWriter)
         } else {
             Evidence::Absent
         }
+    }
+
+    /// Returns the share of the requests that failed, rounded up to a whole percent.
+    pub fn failed_percent(&self) -> u64 {
+        self.requests.map_or(0, |it| (100 * it.failed).div_ceil((it.failed + it.succeeded).max(1)))
     }
 
     /// Returns the kinds that are worth a mention, the worst first.

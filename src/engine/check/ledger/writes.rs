@@ -81,8 +81,12 @@ impl Writes {
     /// Returns the requests that "failed requests" is about. A client that is tied to one node
     /// cannot recover, so other kinds of clients only count if there is no application.
     pub fn requests(&self) -> Ledger {
-        let has_apps = self.clients.iter().any(|client| client.is_app);
+        let has_apps = self.has_apps();
         self.sum(|client| client.is_app || !has_apps)
+    }
+
+    pub fn has_apps(&self) -> bool {
+        self.clients.iter().any(|client| client.is_app)
     }
 
     pub fn failed_requests(&self) -> u64 {
