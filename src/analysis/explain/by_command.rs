@@ -1,97 +1,113 @@
-//! Commands that change roles without an election: `REPLICAOF NO ONE` and `FAILOVER` outside a
-//! cluster, and a `CLUSTER FAILOVER` that times out.
+//! Sentences about commands that have replaced no master: a `REPLICAOF NO ONE` beside a running
+//! master, and a `CLUSTER FAILOVER` that times out.
 
-use super::recap::Recap;
-use super::story::{StoryIndex, TraceStory};
+use std::collections::BTreeMap;
+
+use super::recap::KeyMoment;
+use crate::analysis::account::failovers::{
+    AttemptRecord, EventKind, FailoverEvent, FailoverReader, FailoverRecord, SecondMaster,
+    TracedRun,
+};
+use crate::support::report::abbreviated_names;
 use engine::base::{SimTime, tr};
-use engine::trace::phase::Milestones;
-use engine::trace::{Event, Fact, FactId, HostId};
-use engine::world::World;
+use engine::trace::HostId;
 
-/// Returns the promotions that replaced a master outside a cluster, and a sentence for each replica
-/// that was made a master beside its own.
-pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
-    let index = StoryIndex::new(&w.trace, &w.names, &w.plan);
-    let story = TraceStory::new(&w.trace, &w.names, &w.plan, &index);
-    let mut failovers = Vec::new();
+/// A `CLUSTER FAILOVER` that its replica gave up.
+struct Timeout<'a> {
+    at: SimTime,
+    replica: HostId,
+    /// `None` if the replica never asked for votes.
+    election: Option<&'a AttemptRecord>,
+}
+
+pub(super) fn remarks(run: TracedRun<'_>, reader: &FailoverReader) -> Vec<String> {
     let mut remarks = Vec::new();
-    for e in story.events(w.trace.time_zero(), story.end()) {
-        let Fact::MasterModeEnabled { request, .. } = e.fact else { continue };
-        let Some(master) = w.last_master(e.host, e.at) else { continue };
-        if request == "failover" {
-            let mut earlier = story.between(SimTime::ZERO, e.at);
-            let command = earlier.rfind(|(_, it)| {
-                it.host == master && matches!(it.fact, Fact::FailoverRequested { .. })
-            });
-            failovers.push(recap(story, e, master, command.map(|(id, _)| id)));
-        } else if story.down_since(master, e.at).is_some() {
-            failovers.push(recap(story, e, master, None));
-        } else {
-            remarks.push(describe_second_master(w, e, master));
+    for &second in reader.second_masters() {
+        remarks.push(describe_second_master(run, second));
+    }
+    let mut all = Vec::from_iter(reader.records().iter().flat_map(|record| timeouts(record)));
+    all.sort_by_key(|timeout| timeout.at);
+    let mut split: BTreeMap<u64, Vec<HostId>> = BTreeMap::new();
+    for timeout in &all {
+        match timeout.election {
+            Some(election) if is_split_vote(election) => {
+                let rivals = election.rivals.iter().copied();
+                split.insert(election.epoch, rivals.chain([timeout.replica]).collect());
+            }
+            _ => remarks.push(describe_timeout(run, timeout)),
         }
     }
-    (failovers, remarks)
-}
-
-/// `command` is the FAILOVER that asked for the promotion, if one did.
-fn recap(
-    story: TraceStory<'_>,
-    promotion: &Event,
-    master: HostId,
-    command: Option<FactId>,
-) -> Recap {
-    let milestones = Milestones {
-        is_manual: true,
-        down_since: story.down_since(master, promotion.at),
-        began: command.and_then(|id| story.time(id)).or(Some(promotion.at)),
-        promoted: Some(promotion.at),
-        writable: Some(promotion.at),
-        ..Milestones::default()
-    };
-    Recap {
-        milestones,
-        master: story.names.host_name(master).into(),
-        successor: Some(story.names.host_name(promotion.host).into()),
-        trigger: command.and_then(|id| story.describe_trigger(id)),
-        ..Recap::default()
+    for (epoch, candidates) in split {
+        let is_in_epoch = |it: &&Timeout<'_>| it.election.is_some_and(|it| it.epoch == epoch);
+        let losers = all.iter().filter(is_in_epoch).map(|timeout| timeout.replica);
+        remarks.push(describe_split_vote(run, losers.collect(), candidates));
     }
+    remarks
 }
 
-fn describe_second_master(w: &World, e: &Event, master: HostId) -> String {
-    let old = w.names.host_name(master);
-    let new = w.names.host_name(e.host);
-    tr!(
-        "At {}, a command made {new} a master while {old} was running.",
-        "在 {} 时，一条命令让 {new} 成为主节点，而 {old} 仍在运行。",
-        e.at.since(w.trace.time_zero()).rounded()
-    )
+/// Returns the moment in which a failover by command was given up.
+pub(super) fn ending(run: TracedRun<'_>, record: &FailoverRecord) -> Option<KeyMoment> {
+    let at = record.milestones.given_up?;
+    let timeout = timeouts(record).into_iter().find(|timeout| timeout.at == at)?;
+    let replica = run.names.host_name(timeout.replica);
+    let text =
+        tr!("CLUSTER FAILOVER on {replica} times out", "{replica} 上的 CLUSTER FAILOVER 超时");
+    Some(KeyMoment { at, text })
 }
 
-/// Returns a sentence for each `CLUSTER FAILOVER` that its replica gave up.
-pub(super) fn timeouts(w: &World) -> Vec<String> {
-    timeouts_of_replicas(w).into_iter().map(|e| describe_timeout(w, e)).collect()
-}
-
-fn timeouts_of_replicas(w: &World) -> Vec<&Event> {
-    let mut asked: Vec<HostId> = Vec::new();
+fn timeouts(record: &FailoverRecord) -> Vec<Timeout<'_>> {
+    let mut commands: BTreeMap<HostId, SimTime> = BTreeMap::new();
     let mut timeouts = Vec::new();
-    for e in &w.trace.events {
-        match e.fact {
-            Fact::ManualAccepted { .. } => asked.push(e.host),
-            // The master has a timeout of its own.
-            Fact::Promoted { .. } => asked.retain(|host| *host != e.host),
-            Fact::ManualTimedOut if asked.contains(&e.host) => timeouts.push(e),
-            _ => {}
+    for &FailoverEvent { at, host, kind, .. } in &record.events {
+        if kind.is_command() {
+            commands.insert(host, at);
+        } else if kind == EventKind::CommandTimesOut
+            && let Some(&since) = commands.get(&host)
+        {
+            let mut own = record.attempts.iter().filter(|attempt| attempt.candidate == host);
+            let election = own.rfind(|attempt| (since..=at).contains(&attempt.began));
+            timeouts.push(Timeout { at, replica: host, election });
         }
     }
     timeouts
 }
 
-fn describe_timeout(w: &World, e: &Event) -> String {
+fn is_split_vote(election: &AttemptRecord) -> bool {
+    !election.rivals.is_empty() && election.denied() > 0
+}
+
+fn describe_second_master(run: TracedRun<'_>, second: SecondMaster) -> String {
+    let old = run.names.host_name(second.old);
+    let new = run.names.host_name(second.new);
+    tr!(
+        "At {}, a command made {new} a master while {old} was running.",
+        "在 {} 时，一条命令让 {new} 成为主节点，而 {old} 仍在运行。",
+        second.at.since(run.trace.time_zero()).rounded()
+    )
+}
+
+fn describe_timeout(run: TracedRun<'_>, timeout: &Timeout<'_>) -> String {
     tr!(
         "At {}, CLUSTER FAILOVER on {} timed out.",
         "在 {} 时，{} 上的 CLUSTER FAILOVER 超时。",
-        e.at.since(w.trace.time_zero()).rounded(),
-        w.names.host_name(e.host)
+        timeout.at.since(run.trace.time_zero()).rounded(),
+        run.names.host_name(timeout.replica)
+    )
+}
+
+fn describe_split_vote(run: TracedRun<'_>, losers: Vec<HostId>, candidates: Vec<HostId>) -> String {
+    let [losers, candidates] = [losers, candidates].map(|mut hosts| {
+        hosts.sort();
+        abbreviated_names(&Vec::from_iter(hosts.iter().map(|&host| run.names.host_name(host))))
+    });
+    let reason = if losers == candidates {
+        tr!("they asked in the same epoch", "它们在同一个纪元请求投票")
+    } else {
+        tr!("{candidates} asked in the same epoch", "{candidates} 在同一个纪元请求投票")
+    };
+    tr!(
+        "CLUSTER FAILOVER timed out on {losers}, because {reason} and split the votes. Send the \
+         commands one by one.",
+        "{losers} 上的 CLUSTER FAILOVER 超时：{reason}，选票被瓜分。请逐个发送这些命令。"
     )
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::story::just_before;
+use super::just_before;
 use engine::base::{Dur, SimTime};
 use engine::service::{Cause, MIN_OUTAGE, Outage, Reason, Refusal, Span};
 use engine::trace::{Fact, HostId};

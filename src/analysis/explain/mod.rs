@@ -1,13 +1,13 @@
-//! Explanations of failovers. [`failovers`] finds the failovers in a trace, with their trigger,
-//! phases, chain of causes, votes, losing replicas, and special mechanisms.
+//! Explanations of failovers. [`failovers`] returns those of a trace, with their trigger, phases,
+//! chain of causes, votes, losing replicas, and special mechanisms.
 //!
-//! Most functions need only the trace, the names and the plan. Functions that explain the current
-//! state of a run, such as [`waits_for`], also look at the nodes themselves. Start with
-//! [`Failover`], then [`failovers`]. `votes` has the elections, `mechanism` the mechanisms, `story`
-//! the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the same for
-//! failovers by sentinels. `summary` condenses both for reports. `grounds` and `losses` say what
-//! was behind outages and lost writes, and `causes` names the faults. `obstacle` decides why
-//! nobody replaces a master.
+//! The [account](crate::analysis::account::failovers) has the record of each failover, and this
+//! module words it. Functions that explain the current state of a run, such as [`waits_for`], also
+//! look at the nodes themselves. Start with [`Failover`], then `recap`. `steps` says what determined
+//! each phase, and `words` has the other sentences. [`sentinel`] does the same for failovers by
+//! sentinels. `summary` condenses both for reports. `grounds` and `losses` say what was behind
+//! outages and lost writes, and `causes` names the faults. `obstacle` decides why nobody replaces a
+//! master.
 
 mod absence;
 mod anatomy;
@@ -24,23 +24,16 @@ mod impact;
 pub(crate) mod losses;
 mod lost;
 pub(crate) mod marks;
-mod mechanism;
-mod membership;
 pub(crate) mod obstacle;
 mod obstacle_text;
 pub(crate) mod outage;
-mod outline;
 mod phase_table;
-mod promotions;
 pub(crate) mod prospect;
 mod reach;
 pub(crate) mod recap;
 pub mod sentinel;
 mod steps;
-mod story;
 pub(crate) mod summary;
-mod timing;
-mod votes;
 pub(crate) mod watch;
 mod words;
 
@@ -52,21 +45,14 @@ use engine::redis::rules::Rules;
 use engine::trace::{FactId, FailoverKind, HostId, NodeId, Trace};
 use engine::world::plan::Plan;
 
-pub use absence::{Absence, absences};
-pub(crate) use anatomy::analyse;
-pub use anatomy::failovers;
-
+pub use crate::analysis::account::failovers::cluster::{Loser, LoserWhy, Mechanism};
+pub(crate) use crate::analysis::account::failovers::story::{failed_node, just_before, rules_at};
+pub use anatomy::{Ballot, failovers};
+pub(crate) use anatomy::{ChainLink, analyse};
 pub use formation::{forms_in_part, waits_for};
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
-pub use mechanism::Mechanism;
-pub(crate) use promotions::{RunningPromotions, promotions_by_command};
-pub use story::rules_at;
-pub(crate) use story::{failed_node, just_before};
 
-pub use votes::{Ballot, Loser, LoserWhy};
-pub use words::why_by;
-
-/// A failover, or a failed attempt.
+/// A failover in a cluster, with or without a winner.
 #[derive(Clone, Debug)]
 pub struct Failover {
     pub kind: FailoverKind,
@@ -87,6 +73,8 @@ pub struct Failover {
     /// The causal chain from the trigger to the winner's first write or, without a winner, to the
     /// last attempt.
     pub chain: Vec<FactId>,
+    /// For each event of the chain, the `cluster-node-timeout` of its node in ms.
+    chain_timeouts: Vec<u64>,
     pub ballots: Vec<Ballot>,
     pub losers: Vec<Loser>,
     pub mechanisms: Vec<Mechanism>,

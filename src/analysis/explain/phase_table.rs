@@ -95,13 +95,13 @@ impl Recap {
                 (Some(n), _) => tr!("{n} masters suspect {old}", "{n} 个主节点怀疑 {old}"),
                 (None, by) => tr!("{} marks {old} FAIL", "{} 把 {old} 标记为 FAIL", by.as_ref()?),
             },
-            Phase::FailedAttempt => tr!("nobody wins a majority", "没有节点得到多数票"),
-            Phase::ElectionDelay if self.is_retry => {
-                tr!("an earlier attempt has failed", "此前的尝试失败了")
+            Phase::FailedAttempt if self.milestones.by_sentinels => {
+                tr!("and the pause before the next", "以及下一次之前的等待")
             }
-            Phase::ElectionDelay if self.earlier_election.is_some() => {
+            Phase::FailedAttempt if self.earlier_election.is_some() => {
                 tr!("{} waits after a lost election", "{} 刚落选，须等待", candidate?)
             }
+            Phase::FailedAttempt => tr!("nobody wins a majority", "没有节点得到多数票"),
             Phase::ElectionDelay if let Some(time) = self.late_news => {
                 let time = time.readable();
                 tr!("{} hears of FAIL after {time}", "{} 过了 {time} 才得知 FAIL", candidate?)

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use super::ExplainedPhase;
+use super::{ExplainedPhase, sentinel, steps};
+use crate::analysis::account::failovers::{Detection, FailoverRecord, Method, TracedRun};
 use crate::support::report::counted;
-use engine::base::{Dur, SimTime, tr};
+use engine::base::{Dur, Lang, SimTime, tr};
 use engine::service::{Availability, MIN_OUTAGE, Reason, Refusal, Span};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
+use engine::trace::text::headline_in;
+use engine::trace::{Fact, FactId};
 use engine::world::World;
 
-/// A failover or a failed attempt, in a cluster or by sentinels. Whatever is unknown is left out
-/// of the sentences.
+/// The wording of a [`FailoverRecord`], or of what real logs show of a failover. Whatever is unknown
+/// is left out of the sentences.
 #[derive(Clone, Debug, Default)]
 pub struct Recap {
     pub milestones: Milestones,
@@ -34,8 +37,6 @@ pub struct Recap {
     pub late_news: Option<Dur>,
     /// When the winner stood in an earlier election, if it had to wait because of that.
     pub earlier_election: Option<Dur>,
-    /// Whether sentinels had tried to replace the master before.
-    pub is_retry: bool,
     /// The sentinel that led the failover.
     pub leader: Option<String>,
     pub votes: Option<u32>,
@@ -63,6 +64,37 @@ pub struct KeyMoment {
 }
 
 impl Recap {
+    pub(crate) fn of(record: &FailoverRecord, run: TracedRun<'_>) -> Recap {
+        match &record.method {
+            Method::Cluster(details) => steps::recap(run, record, details),
+            Method::Sentinel => sentinel::recap(run, record),
+            Method::Command => Recap::outline(record, run),
+        }
+    }
+
+    /// Returns what all kinds of failover have.
+    pub(super) fn outline(record: &FailoverRecord, run: TracedRun<'_>) -> Recap {
+        let client = record.first_write.and_then(|write| write.client);
+        Recap {
+            milestones: record.milestones,
+            master: record.victim.name(run.names),
+            successor: record.winner.map(|winner| winner.name(run.names)),
+            has_first_write: record.first_write.is_some(),
+            client: client.map(|host| run.names.host_name(host).into()),
+            rejoined: record.rejoined,
+            ..Recap::of_detection(record.detection, run)
+        }
+    }
+
+    pub(super) fn of_detection(detection: Detection, run: TracedRun<'_>) -> Recap {
+        Recap {
+            trigger: detection.trigger.and_then(|id| describe_trigger(id, run)),
+            first_to_suspect: detection.suspicion.map(|it| run.names.host_name(it.by).into()),
+            agreeing: detection.agreement.map(|agreement| agreement.count),
+            ..Recap::default()
+        }
+    }
+
     /// Finds the outage that a failover of this world explains. Without a client's write, the new
     /// master counts as ready when that outage ends.
     pub fn link_to(&mut self, w: &World, availability: &Availability) {
@@ -153,10 +185,7 @@ impl Recap {
             (times.began, self.trigger.clone()),
             (times.suspected, self.suspicion_text()),
             (times.failed, self.confirmation_text()),
-            (
-                times.retried,
-                Some(tr!("an election has failed; another one is due", "选举失败，准备再次选举")),
-            ),
+            (times.retried, Some(self.retry_text())),
             (times.elected, self.leadership_text()),
             (times.promoted, self.promotion_text()),
             (times.writable, self.first_write_text()),
@@ -192,6 +221,18 @@ impl Recap {
         } else {
             tr!("{by} marks {old} FAIL", "{by} 把 {old} 标记为 FAIL")
         })
+    }
+
+    fn retry_text(&self) -> String {
+        match &self.leader {
+            Some(leader) => {
+                tr!(
+                    "an attempt has failed; {leader} begins another",
+                    "此前的尝试失败，{leader} 再次发起"
+                )
+            }
+            None => tr!("an election has failed; another one is due", "选举失败，准备再次选举"),
+        }
     }
 
     fn leadership_text(&self) -> Option<String> {
@@ -237,4 +278,15 @@ impl Recap {
         };
         self.milestones.phases().into_iter().filter_map(explain).collect()
     }
+}
+
+/// Describes the fault or command that began a failover.
+fn describe_trigger(id: FactId, run: TracedRun<'_>) -> Option<String> {
+    let e = run.trace.get(id)?;
+    let name = run.names.host_name(e.host);
+    Some(match e.fact {
+        Fact::Killed => tr!("{name} is killed", "{name} 的进程被杀掉"),
+        Fact::LinkCut { .. } => tr!("a network partition begins", "网络分区开始"),
+        _ => format!("{name} {}", headline_in(&e.fact, run.names, Lang::current())),
+    })
 }

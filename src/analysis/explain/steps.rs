@@ -1,162 +1,102 @@
-//! The milestones of a failover in a cluster, and what determined the length of each phase.
+//! The recap of a failover in a cluster, and what determined the length of each phase.
 
 use std::collections::BTreeMap;
 
-use super::story::{TraceStory, marked_as_failed};
-use super::{Ballot, Failover, recap::Recap};
-use engine::base::{Dur, Id as _, SimTime, tr};
-use engine::redis::rules::election_retry_ms;
-use engine::trace::phase::{Milestones, Phase};
-use engine::trace::{Event, Fact, FailoverKind, HostId};
+use super::recap::Recap;
+use super::{rules_at, words};
+use crate::analysis::account::failovers::cluster::ClusterDetails;
+use crate::analysis::account::failovers::{
+    AttemptRecord, EventKind, FailoverRecord, FirstSuspicion, TracedRun,
+};
+use engine::base::tr;
+use engine::trace::FailoverKind;
+use engine::trace::phase::Phase;
 
-/// A replica normally learns of FAIL, and then schedules its election, within this time.
-const USUAL_DELAY: Dur = Dur::secs(1);
-
-/// Condenses a failover whose times and ballots are known.
-pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
-    let name = |host: HostId| story.names.host_name(host).to_string();
-    let won = failover.ballots.iter().find(|ballot| ballot.won);
-    let detection = match failover.kind {
-        FailoverKind::Automatic => Detection::of(story, failover),
-        _ => Detection::default(),
-    };
-    let mut reasons = match failover.kind {
-        FailoverKind::Automatic => describe_detection(story, failover, &detection),
+pub(super) fn recap(
+    run: TracedRun<'_>,
+    record: &FailoverRecord,
+    details: &ClusterDetails,
+) -> Recap {
+    let common = Recap::outline(record, run);
+    let is_given_up = record.milestones.given_up.is_some();
+    let deciding = record.deciding_attempt().filter(|it| it.has_promoted() || is_given_up);
+    let mut reasons = match record.kind {
+        FailoverKind::Automatic => describe_detection(run, record, details),
         FailoverKind::Manual | FailoverKind::Forced => describe_handover(),
         FailoverKind::Takeover => BTreeMap::new(),
     };
-    reasons.extend(describe_promotion(&failover.winner.map(name).unwrap_or_default(), won));
-    let first_write = failover.winner.zip(failover.milestones.writable);
+    let candidate = deciding.map_or(record.winner_host(), |attempt| Some(attempt.candidate));
+    let candidate = candidate.map_or("", |host| run.names.host_name(host));
+    reasons.extend(describe_promotion(candidate, deciding));
+    let time_zero = || run.trace.time_zero();
     Recap {
-        milestones: failover.milestones,
-        master: name(failover.victim),
-        successor: failover.winner.map(name),
-        trigger: failover.injected.and_then(|id| story.describe_trigger(id)),
-        first_to_suspect: detection.suspicion.map(|e| name(e.host)),
-        first_to_confirm: detection.quorum.map(|quorum| name(quorum.seen_by)),
-        agreeing: detection.quorum.map(|quorum| quorum.reports),
-        is_cluster_down: detection.is_cluster_down(story),
-        late_news: late_news(story, failover),
-        earlier_election: earlier_election(story, failover),
-        votes: won.map(|ballot| ballot.votes()),
-        votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
-        client: first_write.and_then(|(winner, at)| story.client_of_write(winner, at)),
-        rejoined: failover.milestones.promoted.and_then(|at| story.demoted_at(failover.victim, at)),
+        first_to_confirm: record.detection.agreement.map(|it| run.names.host_name(it.by).into()),
+        is_cluster_down: details.is_cluster_down,
+        late_news: details.delays.late_news,
+        earlier_election: details.delays.earlier_election.map(|at| at.since(time_zero())),
+        votes: deciding.map(votes_of),
+        votes_needed: deciding.and_then(|attempt| attempt.needed),
+        ending: super::by_command::ending(run, record),
+        remarks: remarks(run, record, details),
         reasons,
-        ..Recap::default()
-    }
-}
-
-/// Adds the milestones that depend on the kind of the failover.
-pub(super) fn all_milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
-    let common = failover.milestones;
-    if failover.kind == FailoverKind::Automatic {
-        let retried = common.scheduled.filter(|&at| has_earlier_election(failover, at));
-        return Milestones { retried, ..common };
-    }
-    let time_of = |test: fn(&Fact) -> bool| handover_time(story, failover, test);
-    Milestones {
-        is_manual: true,
-        down_since: story.down_since(failover.victim, failover.injected_at),
-        paused: time_of(|fact| matches!(fact, Fact::ManualRequested { .. })),
-        offset_known: time_of(|fact| matches!(fact, Fact::ManualOffset { .. })),
-        caught_up: time_of(|fact| matches!(fact, Fact::ManualReady)),
         ..common
     }
 }
 
-/// An election from before the failure was known does not count. It came from a command, maybe in
-/// another shard.
-fn has_earlier_election(failover: &Failover, at: SimTime) -> bool {
-    let mut starts = failover.ballots.iter().map(|ballot| ballot.started);
-    starts.any(|start| failover.milestones.failed <= Some(start) && start < at)
-}
-
-/// Returns the time of the first matching event on the old or the new master, up to the election.
-fn handover_time(
-    story: TraceStory<'_>,
-    failover: &Failover,
-    test: fn(&Fact) -> bool,
-) -> Option<SimTime> {
-    let until = failover.milestones.asked.or(failover.milestones.promoted)?;
-    // Other shards may be handing over at the same time.
-    let is_own = |e: &&Event| e.host == failover.victim || Some(e.host) == failover.winner;
-    story.events(failover.injected_at, until).filter(is_own).find(|e| test(&e.fact)).map(|e| e.at)
-}
-
-/// How the cluster noticed the failure of a master. Empty for a failover by command.
-#[derive(Default)]
-struct Detection<'a> {
-    /// The first PFAIL.
-    suspicion: Option<&'a Event>,
-    /// The first FAIL.
-    quorum: Option<Quorum>,
-    refusing: Vec<HostId>,
-}
-
-#[derive(Clone, Copy)]
-struct Quorum {
-    seen_by: HostId,
-    reports: u32,
-}
-
-impl<'a> Detection<'a> {
-    fn of(story: TraceStory<'a>, failover: &Failover) -> Detection<'a> {
-        let victim = failover.victim_node;
-        let until = failover.milestones.promoted.unwrap_or(story.end());
-        let events = || story.events(failover.injected_at, until);
-        let suspicion = events().find(|e| e.fact == Fact::Pfail { node: victim });
-        let quorum = events().find_map(|e| match e.fact {
-            Fact::FailQuorum { node, reports, .. } if node == victim => {
-                Some(Quorum { seen_by: e.host, reports })
-            }
-            _ => None,
-        });
-        Detection { suspicion, quorum, refusing: refusing_nodes(story, failover) }
+/// Logs only show the votes that were cast, and may lack even those of a winner.
+fn votes_of(attempt: &AttemptRecord) -> u32 {
+    match attempt.needed {
+        Some(_) => attempt.received,
+        None => attempt.granted().max(u32::from(attempt.has_promoted())),
     }
+}
 
-    fn is_cluster_down(&self, story: TraceStory<'_>) -> bool {
-        // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
-        let Some(Quorum { seen_by, .. }) = self.quorum else { return false };
-        let node = story.plan.nodes.get(seen_by.index());
-        node.is_some_and(|node| node.conf.cluster_require_full_coverage)
-            && self.refusing.contains(&seen_by)
+/// Returns sentences about what has cost time and, without a winner, why each replica lost.
+fn remarks(run: TracedRun<'_>, record: &FailoverRecord, details: &ClusterDetails) -> Vec<String> {
+    let mut remarks = Vec::new();
+    if let Some(first) = record.contest().first() {
+        let rules = rules_at(run.trace, run.plan, first.candidate, first.began);
+        let mut costly = Vec::from_iter(details.mechanisms.iter().filter(|it| it.is_costly()));
+        costly.dedup_by_key(|mechanism| std::mem::discriminant(*mechanism));
+        remarks.extend(costly.iter().map(|it| it.text_by(run.names, &rules)));
     }
+    // A command that has timed out has sentences of its own.
+    if !record.is_won() && record.first_time(|it| it == EventKind::CommandTimesOut).is_none() {
+        let losers = details.losers.iter().map(|loser| loser.text(run.names));
+        remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
+    }
+    remarks
 }
 
 /// Describes the phases up to the election of an automatic failover.
 fn describe_detection(
-    story: TraceStory<'_>,
-    failover: &Failover,
-    detection: &Detection<'_>,
+    run: TracedRun<'_>,
+    record: &FailoverRecord,
+    details: &ClusterDetails,
 ) -> BTreeMap<Phase, String> {
     let mut reasons = BTreeMap::new();
-    if let Some(suspicion) = detection.suspicion {
-        reasons.insert(Phase::Silence, describe_silence(story, failover, suspicion));
+    if let Some(suspicion) = record.detection.suspicion {
+        reasons.insert(Phase::Silence, describe_silence(run, record, suspicion));
     }
-    if let Some(quorum) = detection.quorum {
-        let name = story.names.host_name(quorum.seen_by);
+    if let Some(agreement) = record.detection.agreement {
+        let name = run.names.host_name(agreement.by);
         let reason = tr!(
             "until {name} knows from gossip that a majority suspects it",
             "直到 {name} 从 gossip 得知多数主节点都怀疑它"
         );
         reasons.insert(Phase::Agreement, reason);
     }
-    let reason = tr!(
-        "an election without a majority, and the wait before the next one",
-        "一次没有得到多数票的选举，以及下一次之前的等待"
-    );
-    reasons.insert(Phase::FailedAttempt, reason);
-    if let Some(reason) = describe_election_delay(story, failover, detection) {
+    reasons.insert(Phase::FailedAttempt, describe_failed_attempt(run, record, details));
+    if let Some(reason) = describe_election_delay(run, record, details) {
         reasons.insert(Phase::ElectionDelay, reason);
     }
     reasons
 }
 
-fn describe_silence(story: TraceStory<'_>, failover: &Failover, suspicion: &Event) -> String {
-    let name = story.names.host_name(suspicion.host);
-    let timeout = story.node_timeout(suspicion.host);
-    let is_start_unknown = failover.injected.is_none() && failover.injected_at == suspicion.at;
+fn describe_silence(run: TracedRun<'_>, record: &FailoverRecord, first: FirstSuspicion) -> String {
+    let name = run.names.host_name(first.by);
+    let timeout = first.timeout_ms.unwrap_or_default();
+    let is_start_unknown = record.detection.trigger.is_none() && record.began() == first.at;
     if is_start_unknown {
         tr!(
             "not measured, because no fault is known. Times count from when {name} had waited \
@@ -171,31 +111,43 @@ fn describe_silence(story: TraceStory<'_>, failover: &Failover, suspicion: &Even
     }
 }
 
-/// Returns the other nodes whose `cluster_state` became `fail` before the election.
-fn refusing_nodes(story: TraceStory<'_>, failover: &Failover) -> Vec<HostId> {
-    let election = failover.milestones.asked.unwrap_or(story.end());
-    let others = story.events(failover.injected_at, election).filter(|e| e.host != failover.victim);
-    others.filter(|e| e.fact == Fact::StateChanged { ok: false }).map(|e| e.host).collect()
+fn describe_failed_attempt(
+    run: TracedRun<'_>,
+    record: &FailoverRecord,
+    details: &ClusterDetails,
+) -> String {
+    let earlier = details.delays.earlier_election.zip(details.delays.held);
+    let Some((winner, (at, held))) = record.winner_host().zip(earlier) else {
+        return tr!(
+            "an election without a majority, and the wait before the next one",
+            "一次没有得到多数票的选举，以及下一次之前的等待"
+        );
+    };
+    let winner = run.names.host_name(winner);
+    let held = held.as_ms();
+    let at = at.since(run.trace.time_zero()).readable();
+    tr!(
+        "{winner} may not ask for {held} ms, because it has lost an election at {at}",
+        "{winner} 有 {held} ms 不能请求投票：它在 {at} 的选举中落选了"
+    )
 }
 
 fn describe_election_delay(
-    story: TraceStory<'_>,
-    failover: &Failover,
-    detection: &Detection<'_>,
+    run: TracedRun<'_>,
+    record: &FailoverRecord,
+    details: &ClusterDetails,
 ) -> Option<String> {
-    let delay = failover.announced_delay_ms?;
-    let winner = story.names.host_name(failover.winner?);
-    let parts = story.describe_delay(failover.winner?, failover.milestones.scheduled?, delay);
+    let plan = details.winning_plan?;
+    let host = record.winner_host()?;
+    let winner = run.names.host_name(host);
+    let delay = plan.delay_ms;
+    // An upgrade may have changed the formula.
+    let rules = rules_at(run.trace, run.plan, host, plan.scheduled);
+    let parts = words::describe_delay(&rules, details.winner_timeout?, delay);
     let mut reason = tr!("{winner} waits {delay} ms: {parts}", "{winner} 等待 {delay} ms：{parts}");
-    let held = delay_before_scheduling(story, failover);
-    if let Some((held, at)) = held.zip(earlier_election(story, failover)) {
-        let (held, at) = (held.as_ms(), at.readable());
-        reason = tr!(
-            "{winner} may not ask for {held} ms, because it has lost an election at {at}; then \
-             {reason}",
-            "{winner} 有 {held} ms 不能请求投票：它在 {at} 的选举中落选了；然后 {reason}"
-        );
-    } else if let Some(held) = held {
+    if let Some(held) = details.delays.held
+        && details.delays.earlier_election.is_none()
+    {
         reason = tr!(
             "{winner} may not ask for {} ms, because its data is too old for \
              cluster-replica-validity-factor; then {reason}",
@@ -204,54 +156,13 @@ fn describe_election_delay(
             held.as_ms()
         );
     }
-    if detection.is_cluster_down(story) {
+    if details.is_cluster_down {
         reason = tr!(
             "{reason}; meanwhile, all masters refuse writes",
             "{reason}；这期间所有主节点都拒绝写入"
         );
     }
     Some(reason)
-}
-
-/// Returns when the winner learned of its master's failure.
-fn informed_at(story: TraceStory<'_>, failover: &Failover) -> Option<SimTime> {
-    let knows = |e: &&Event| {
-        Some(e.host) == failover.winner && marked_as_failed(&e.fact) == Some(failover.victim_node)
-    };
-    Some(story.events(failover.injected_at, failover.milestones.scheduled?).find(knows)?.at)
-}
-
-fn late_news(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
-    let time = informed_at(story, failover)?.since(failover.milestones.failed?);
-    (time > USUAL_DELAY).then_some(time)
-}
-
-/// Returns since when the winner had been waiting out an election for an earlier master.
-fn earlier_election(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
-    let winner = failover.winner?;
-    delay_before_scheduling(story, failover)?;
-    let pause = Dur::ms(election_retry_ms(story.node_timeout(winner)));
-    let from = SimTime(failover.milestones.scheduled?.0.saturating_sub((pause + pause).0));
-    let is_own = |e: &&Event| {
-        let is_election =
-            matches!(e.fact, Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. });
-        is_election && e.host == winner
-    };
-    let election = story.without_peer_reports().events(from, failover.injected_at).rfind(is_own)?;
-    Some(election.at.since(story.trace.time_zero()))
-}
-
-/// Returns how long the winner waited between learning of its master's failure and scheduling an
-/// election, if that is unusual. Unless it has lost an election, its data was too old,
-/// which Redis does not log at first.
-///
-/// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
-fn delay_before_scheduling(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
-    let planned = failover
-        .milestones
-        .scheduled
-        .filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
-    Some(planned.since(informed_at(story, failover)?)).filter(|&held| held > USUAL_DELAY)
 }
 
 /// Describes the phases up to the election of a manual failover.
@@ -272,18 +183,22 @@ fn describe_handover() -> BTreeMap<Phase, String> {
     ])
 }
 
-/// Describes the phases from the election on. `won` is the ballot that the winner won.
-fn describe_promotion(winner: &str, won: Option<&Ballot>) -> BTreeMap<Phase, String> {
-    let votes = match won {
-        Some(ballot) if ballot.needed > 0 => tr!(
+/// Describes the phases from the election on. `attempt` is the one that decided.
+fn describe_promotion(winner: &str, attempt: Option<&AttemptRecord>) -> BTreeMap<Phase, String> {
+    let votes = match attempt {
+        Some(&AttemptRecord { received, needed: Some(needed), .. }) => tr!(
             "{} votes for {winner}, {} needed",
             "{winner} 得到 {} 票，需要 {} 票",
-            ballot.received,
-            ballot.needed
+            received,
+            needed
         ),
         // Real logs don't record how many votes were needed.
         _ => {
-            tr!("{} votes for {winner}", "{winner} 得到 {} 票", won.map_or(0, |b| b.granted.len()))
+            tr!(
+                "{} votes for {winner}",
+                "{winner} 得到 {} 票",
+                attempt.map_or(0, |it| it.granted())
+            )
         }
     };
     let serves = tr!("{winner} starts to serve the slots", "{winner} 开始服务这些槽");

@@ -21,8 +21,8 @@ use super::losses::{lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, shifting_sentence, split_sentence, stuck_sentence};
 use super::recap::Recap;
-use super::story::stops_process;
 use super::{forms_in_part, lost_masters, waits_for};
+use crate::analysis::account::failovers::story::stops_process;
 use crate::support::report::{Report, abbreviated_names, counted};
 use engine::base::{SimTime, tr};
 use engine::check::Book;
@@ -46,7 +46,7 @@ pub(crate) struct Summary {
     pub lost_data: Vec<LostData>,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
-    /// The last attempt to replace each master that was not replaced.
+    /// The failovers without a winner.
     pub attempts: Vec<Recap>,
     /// The masters that are lost when the run ends.
     pub lost: Vec<Lost>,

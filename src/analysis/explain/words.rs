@@ -84,7 +84,7 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
 
 /// Like [`why`], but accounts for the rules and node timeout (in ms) of the node that recorded the
 /// event.
-pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
+pub(super) fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
     let cluster = &rules.cluster;
     Some(match fact {
         Fact::Reported { .. } if cluster.only_voters_count => {

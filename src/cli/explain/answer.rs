@@ -188,12 +188,7 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) {
     let Some(longest) = recap.shown_phases().into_iter().max_by_key(|time| time.length()) else {
         return;
     };
-    let has_waited = match longest.phase {
-        Phase::Agreement | Phase::FailedAttempt | Phase::Wait => true,
-        Phase::ElectionDelay => recap.is_retry,
-        _ => false,
-    };
-    if !has_waited {
+    if !matches!(longest.phase, Phase::Agreement | Phase::FailedAttempt | Phase::Wait) {
         return;
     }
     let quarter = Dur(longest.length().0 / 4);
@@ -211,11 +206,7 @@ fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTim
     if causes.is_empty() {
         return;
     }
-    let time = since_formed(w, moment).readable();
-    report.heading(tr!(
-        "What holds up the failover just before {time}:",
-        "{time} 之前阻碍故障转移的原因："
-    ));
+    report.heading(tr!("What held up the failover of {master}:", "阻碍 {master} 故障转移的原因："));
     for cause in causes {
         report.item(cause);
     }

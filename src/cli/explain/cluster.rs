@@ -1,12 +1,11 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::analysis::explain::{self, Ballot, Failover};
+use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
 use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
-use engine::base::{Id as _, Lang, SimTime, tr};
+use engine::base::{Lang, SimTime, tr};
 use engine::rerun::first_master;
 use engine::trace::text::{denied_in, headline_in};
-use engine::trace::{Event, Fact, FailoverKind};
 use engine::world::World;
 
 pub(super) fn add(report: &mut Report, w: &World) {
@@ -49,21 +48,6 @@ pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
     failover.mechanisms.iter().map(|mechanism| mechanism.text_by(&w.names, &rules)).collect()
 }
 
-/// Explains an event by the rules of the version that its node runs.
-pub(super) fn explain_event(w: &World, failover: &Failover, event: &Event) -> Option<String> {
-    if matches!(event.fact, Fact::ElectionScheduled { .. })
-        && failover.kind != FailoverKind::Automatic
-    {
-        return Some(tr!(
-            "A failover by command skips the delay.",
-            "由命令发起的故障转移不必等待。"
-        ));
-    }
-    let node = w.plan.nodes.get(event.host.index())?;
-    let rules = explain::rules_at(&w.trace, &w.plan, event.host, event.at);
-    explain::why_by(&event.fact, &rules, node.conf.cluster_node_timeout)
-}
-
 fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
     let mut table = Table::new([
         Column::right(tr!("time", "时间")),
@@ -71,7 +55,7 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
         Column::left(tr!("chain of causes", "因果链")),
     ]);
     let mut last = failover.injected_at;
-    for event in failover.chain.iter().filter_map(|&id| w.trace.get(id)) {
+    for ChainLink { event, why } in failover.chain_links(w) {
         let gap = if event.at > last {
             format!("+{}", event.at.since(last).readable())
         } else {
@@ -80,7 +64,7 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
         let what = headline_in(&event.fact, &w.names, Lang::current());
         let host = w.names.host_name(event.host);
         table.row([event.at.since(failover.injected_at).readable(), gap, format!("{host} {what}")]);
-        if let Some(why) = explain_event(w, failover, event) {
+        if let Some(why) = why {
             table.row([Cell::default(), Cell::default(), Cell::new(Tone::Dim, format!("  {why}"))]);
         }
         last = event.at;

@@ -19,7 +19,6 @@ fn largest_share(recap: &Recap) -> Option<(String, Dur)> {
     let mut shares: BTreeMap<String, Dur> = BTreeMap::new();
     let phases = recap.shown_phases();
     let silence = phases.iter().find(|time| time.phase == Phase::Silence).map(|it| it.length());
-    let retries = || tr!("Failed attempts and their pauses", "失败的尝试及其后的等待");
     for time in phases {
         let share = match time.phase {
             Phase::Agreement if silence.is_some_and(|it| it < time.length()) => {
@@ -29,8 +28,9 @@ fn largest_share(recap: &Recap) -> Option<(String, Dur)> {
                 tr!("Detecting the failure", "发现故障")
             }
             Phase::Wait => tr!("Waiting for the command", "等待命令"),
-            Phase::FailedAttempt => retries(),
-            Phase::ElectionDelay if recap.is_retry => retries(),
+            Phase::FailedAttempt => {
+                tr!("Failed attempts and their pauses", "失败的尝试及其后的等待")
+            }
             Phase::ElectionDelay if recap.late_news.is_some_and(|it| it * 2 > time.length()) => {
                 tr!("Waiting for a replica to hear of the failure", "等待从节点得知故障")
             }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use crate::analysis::account::failovers::{FailoverReader, Server, TracedRun};
 use crate::analysis::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::analysis::story::operations;
 use crate::cli::output;
 use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, SimTime, tr};
-use engine::service::{Availability, Watch};
-use engine::trace::{Event, Fact, sentinel::Kind};
+use engine::service::{Availability, RunningAvailability, Watch};
 use engine::world::World;
 
 /// How long a promotion waits to be printed together with the end of its outage.
@@ -29,10 +29,12 @@ pub(super) struct EventFeed {
 #[derive(Default)]
 struct RecoveryFeed {
     /// The promotions that have been printed, each with the master that was replaced.
-    printed_promotions: Vec<(Option<SimTime>, String)>,
+    printed_promotions: BTreeSet<(SimTime, Server)>,
     /// The beginnings of the outages that have been printed.
     printed_outages: BTreeSet<SimTime>,
     service: Watch,
+    availability: RunningAvailability,
+    failovers: FailoverReader,
     was_down: bool,
     /// Whether a promotion has not been printed, because its outage is about to end.
     is_waiting: bool,
@@ -73,41 +75,43 @@ impl EventFeed {
             self.seen_delays = delays.len();
         }
         if let Some(recoveries) = &mut self.recoveries {
-            moments.extend(recoveries.poll(w, events));
+            moments.extend(recoveries.poll(w, !events.is_empty()));
         }
         moments
     }
 }
 
 impl RecoveryFeed {
-    fn poll(&mut self, w: &World, new_events: &[Event]) -> Vec<KeyMoment> {
+    fn poll(&mut self, w: &World, has_news: bool) -> Vec<KeyMoment> {
         let is_up = self.service.look(w, w.now()).is_up();
         let is_back = self.was_down && is_up;
         self.was_down = !is_up;
-        // The analysis reads the whole trace, so it runs only when an outage may have ended.
-        if !is_back && !self.is_waiting && !new_events.iter().any(|e| may_end_outage(&e.fact)) {
+        if !is_back && !self.is_waiting && !has_news {
             return Vec::new();
         }
-        let summary = explain::summary::Summary::of(w);
+        let (_, availability) = self.availability.read(w);
         // Failovers come first, because the line of one also covers its outage.
-        let mut moments = self.new_failovers(w, &summary.failovers);
-        moments.extend(self.new_outages(w, &summary.availability));
+        let mut moments = self.new_failovers(w, &availability);
+        moments.extend(self.new_outages(w, &availability));
         moments
     }
 
-    fn new_failovers(&mut self, w: &World, failovers: &[Recap]) -> Vec<KeyMoment> {
+    fn new_failovers(&mut self, w: &World, availability: &Availability) -> Vec<KeyMoment> {
+        let run = TracedRun::of(w);
+        self.failovers.read(run);
         let mut moments = Vec::new();
         self.is_waiting = false;
-        for recap in failovers {
-            let promotion = (recap.milestones.promoted, recap.master.clone());
-            let is_open = recap.outage.is_some_and(|outage| !outage.is_over);
-            if is_open && recap.milestones.promoted.is_some_and(|at| w.now() < at + SPREAD_TIME) {
+        for record in self.failovers.won() {
+            let Some(promoted) = record.milestones.promoted else { continue };
+            let outage = record.outage(availability).map(|outage| outage.span);
+            if outage.is_some_and(|span| !span.is_over) && w.now() < promoted + SPREAD_TIME {
                 self.is_waiting = true;
-            } else if !self.printed_promotions.contains(&promotion) {
-                self.printed_promotions.push(promotion);
-                let ended = recap.outage.filter(|outage| outage.is_over);
-                self.printed_outages.extend(ended.map(|outage| outage.from));
-                moments.extend(operations::takeover_moment(recap));
+            } else if self.printed_promotions.insert((promoted, record.victim)) {
+                let ended = outage.filter(|span| span.is_over);
+                self.printed_outages.extend(ended.map(|span| span.from));
+                let mut recap = Recap::of(record, run);
+                recap.link_to(w, availability);
+                moments.extend(operations::takeover_moment(&recap));
             }
         }
         moments
@@ -128,13 +132,5 @@ impl RecoveryFeed {
             }
         }
         moments
-    }
-}
-
-fn may_end_outage(fact: &Fact) -> bool {
-    match fact {
-        Fact::Promoted { .. } | Fact::Ready { .. } | Fact::Resumed => true,
-        Fact::Sentinel(event) => event.event == Kind::Promoted,
-        _ => false,
     }
 }

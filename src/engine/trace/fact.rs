@@ -228,6 +228,9 @@ pub enum Fact {
     NodeNamed { node: NodeId, nodename: Arc<str> },
 
     // ---- failure detection ---------------------------------------------------------------------
+    /// This node's `cluster-node-timeout` is now `ms`, after CONFIG SET or a start with a rewritten
+    /// configuration file.
+    NodeTimeoutSet { ms: u64 },
     /// `node` did not reply within the node timeout, so this node suspects that it has failed.
     Pfail { node: NodeId },
     /// A node that was flagged PFAIL replied, so the flag was cleared.

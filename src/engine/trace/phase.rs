@@ -1,7 +1,7 @@
 //! The milestones of a failover, and the phases between them.
 //!
-//! Whoever observes a failover fills in [`Milestones`]: the analysis of a run, the live timeline,
-//! or the reader of real logs. Any milestone may be missing. [`Milestones::phases`] is the only
+//! Whoever observes a failover fills in [`Milestones`]: the account of a run, or the reader of
+//! real logs. Any milestone may be missing. [`Milestones::phases`] is the only
 //! place that turns them into phases, and [`Milestones::outage`] is their sum.
 //!
 //! | failover | phases of the outage |
@@ -169,7 +169,8 @@ pub struct Milestones {
     pub failed_by_all: Option<SimTime>,
     /// In a cluster, the winner scheduled the election that it won.
     pub scheduled: Option<SimTime>,
-    /// In a cluster, the winner scheduled its election after an earlier one had failed.
+    /// The pause after a failed attempt ended: a replica scheduled its next election, or a sentinel
+    /// asked for votes again.
     pub retried: Option<SimTime>,
     /// In `CLUSTER FAILOVER`, the master paused writes.
     pub paused: Option<SimTime>,

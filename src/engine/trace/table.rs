@@ -270,6 +270,8 @@ facts! { names, lang;
         [node = names.nick(*node), nodename = first_line(nodename)];
 
     // ---- failure detection
+    NodeTimeoutSet { ms } => Headline Detection,
+        "now has a node timeout of {ms} ms", "节点超时现在是 {ms} ms";
     Pfail { node } => Headline Detection, log Debug "*** NODE {} possibly failing" [names.node_hex(*node)],
         "suspects {node} (PFAIL): it gets no answer", "怀疑 {node} 下线（PFAIL）：没有收到它的响应"
         [node = names.nick(*node)];

@@ -42,7 +42,13 @@ impl World {
         }
         let life = h.life;
         let boot = h.boots;
-        self.emit(host, cause, Fact::Started { boot, pid });
+        let started = self.emit(host, cause, Fact::Started { boot, pid });
+        if is_node && self.saved_config(host).cluster_enabled {
+            let ms = self.saved_config(host).cluster_node_timeout;
+            if ms != self.plan.nodes[host.index()].conf.cluster_node_timeout {
+                self.emit(host, started, Fact::NodeTimeoutSet { ms });
+            }
+        }
         self.queue.push(self.now + after, Ev::Boot { host, life });
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::pauses::{LongPauses, Pauses};
 use super::{Cost, MeasuredCost, Tick, Trials, initial_masters};
+use crate::analysis::account::failovers::{FailoverReader, TracedRun};
 use crate::lab::binomial::share_interval;
 use crate::lab::bounds::Sample;
 use crate::lab::formed::ClusterCache;
@@ -14,7 +15,7 @@ use crate::support::parallel::par_map_while;
 use engine::base::{Dur, Rng};
 use engine::check::recovery::RunLength;
 use engine::check::{Run, Script};
-use engine::trace::{Fact, Level, sentinel::Kind};
+use engine::trace::Level;
 use engine::world::plan::{Action, Step};
 
 /// The trials of one timeout. Both kinds use consecutive seeds.
@@ -86,7 +87,7 @@ impl TimeoutTrials {
             Script { end: at + length + Dur::ms(self.timeout) + Dur::secs(5), ..Script::default() };
         let mut run = Run::new(&Arc::new(plan), seed, Level::Headline);
         run.advance_to_end(&script, RunLength::UntilRecovered);
-        Some(run.world.trace.events.iter().any(|event| is_promotion(&event.fact)))
+        Some(FailoverReader::of(TracedRun::of(&run.world)).counts().won > 0)
     }
 
     fn add_runs_with_pauses(&mut self, count: usize, tick: Tick<'_>) {
@@ -162,13 +163,5 @@ impl TimeoutTrials {
             phases,
             trials: self,
         }
-    }
-}
-
-fn is_promotion(fact: &Fact) -> bool {
-    match fact {
-        Fact::Promoted { .. } => true,
-        Fact::Sentinel(event) => event.event == Kind::Promoted,
-        _ => false,
     }
 }

@@ -3,33 +3,46 @@
 use std::collections::BTreeMap;
 
 use super::{Metrics, ms};
-use crate::analysis::explain::sentinel::{Outcome, analyse};
-use crate::analysis::explain::{self, ExplainedPhase, Failover};
+use crate::analysis::account::failovers::{FailoverReader, FailoverRecord, TracedRun};
+use crate::analysis::explain::recap::Recap;
+use crate::analysis::explain::sentinel::Attempt;
+use crate::analysis::explain::{ExplainedPhase, Failover};
 use crate::lab::metric::Metric;
 use engine::base::SimTime;
 use engine::check::recovery::Recovery;
 use engine::service::{Availability, Reason, Span};
 use engine::trace::phase::{self, Milestones};
-use engine::trace::{Fact, sentinel};
 use engine::world::World;
 use engine::world::plan::Action;
 
-pub(super) struct FailoverCounts {
-    pub won: usize,
-    pub failed: usize,
-}
-
-/// Adds the metrics of a cluster's failovers.
-pub(super) fn add_cluster_failovers(
+pub(super) fn add_failover_times(
     metrics: &mut Metrics,
     w: &World,
+    reader: &FailoverReader,
     state: Recovery,
     availability: &Availability,
-) -> FailoverCounts {
-    let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
-    let last_trouble = last_trouble(w);
-    let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
-    for (index, failover) in failovers.iter().enumerate() {
+) {
+    if w.plan.has_sentinels() {
+        add_sentinel_failovers(metrics, w, reader, state);
+    } else if w.is_cluster() {
+        add_cluster_failovers(metrics, w, reader, state, availability);
+    }
+}
+
+fn add_cluster_failovers(
+    metrics: &mut Metrics,
+    w: &World,
+    reader: &FailoverReader,
+    state: Recovery,
+    availability: &Availability,
+) {
+    let mut records = reader.notable();
+    records.retain(|record| record.is_won() || record.is_failed());
+    let last_trouble = reader.last_trouble();
+    let is_only_one = records.len() == 1 && state == Recovery::MastersDown(1);
+    for (index, &record) in records.iter().enumerate() {
+        let recap = Recap::of(record, TracedRun::of(w));
+        let Some(failover) = &Failover::of(record, &recap) else { continue };
         let refusal = refusal_of_winner(failover, availability);
         // What follows the next fault is not part of this failover.
         let is_over = state == Recovery::Complete
@@ -41,20 +54,18 @@ pub(super) fn add_cluster_failovers(
         } else {
             Finality::Open
         };
-        ClusterFailover { w, failover, index, refusal, finality }.add_times(metrics);
+        ClusterFailover { w, record, failover, index, refusal, finality }.add_times(metrics);
         for mechanism in &failover.mechanisms {
             metrics.insert(Metric::Mechanism(mechanism.name().into()).name(), Some(1.0));
         }
     }
-    let won = failovers.iter().filter(|failover| failover.winner.is_some()).count();
-    if won == 0
-        && let Some(bound) = failover_lower_bound(w, state)
+    if reader.counts().won == 0
+        && let Some(bound) = failover_lower_bound(w, reader, state)
     {
         metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
         metrics.insert(Metric::SlotsServed.name(), None);
         metrics.insert(Metric::Won.name(), None);
     }
-    FailoverCounts { won, failed: failovers.len() - won }
 }
 
 /// Which times of a failover can still change.
@@ -70,6 +81,7 @@ enum Finality {
 /// One of a cluster's failovers at the end of a run.
 struct ClusterFailover<'a> {
     w: &'a World,
+    record: &'a FailoverRecord,
     failover: &'a Failover,
     /// Its position among all, counting from 0.
     index: usize,
@@ -132,12 +144,8 @@ impl ClusterFailover<'_> {
 
     /// Returns whether the winner has accepted a write or, without clients, is ready to.
     fn has_served(&self) -> bool {
-        let last = self.failover.chain.last().and_then(|&id| self.w.trace.get(id));
-        match last.map(|event| &event.fact) {
-            Some(Fact::WriteAccepted { .. }) => true,
-            Some(Fact::StateChanged { .. }) => self.w.plan.clients.is_empty(),
-            _ => false,
-        }
+        let is_ready = self.record.cluster().is_some_and(|details| details.is_served_by_state);
+        self.record.first_write.is_some() || is_ready && self.w.plan.clients.is_empty()
     }
 }
 
@@ -160,35 +168,31 @@ fn until_end_of(span: Span, start: SimTime) -> Option<f64> {
 }
 
 /// Adds the metrics of the sentinels' first successful failover.
-pub(super) fn add_sentinel_failovers(
+fn add_sentinel_failovers(
     metrics: &mut Metrics,
     w: &World,
+    reader: &FailoverReader,
     state: Recovery,
-) -> FailoverCounts {
-    let attempts = analyse(&w.trace, &w.names, &w.plan);
-    let done: Vec<_> =
-        attempts.iter().filter(|(a, _)| matches!(a.outcome, Outcome::Promoted(_))).collect();
-    let is_promotion =
-        |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
-    if let Some((first, recap)) = done.first() {
-        metrics.insert(Metric::NewMaster.name(), first.outage().map(ms));
+) {
+    if let Some(record) = reader.won().first()
+        && let Some(first) = Attempt::winning(record, TracedRun::of(w))
+    {
+        let time = record.milestones.promoted.map(|at| at.since(record.began()));
+        metrics.insert(Metric::NewMaster.name(), time.map(ms));
         metrics
             .extend(phase_lengths(&first.phases, true).map(|(metric, time)| (metric.name(), time)));
         if !w.plan.clients.is_empty() {
-            add_first_write(metrics, &recap.milestones, state);
+            add_first_write(metrics, &record.milestones, state);
         }
         if state != Recovery::Complete {
             // These phases end when the last sentinel and the first client have followed.
             metrics.remove(&Metric::of_phase(phase::Phase::Propagation, true).name());
             metrics.remove(&Metric::of_phase(phase::Phase::FirstWrite, false).name());
         }
-    } else if let Some(bound) = failover_lower_bound(w, state)
-        && !w.trace.events.iter().any(|event| is_promotion(&event.fact))
-    {
+    } else if let Some(bound) = failover_lower_bound(w, reader, state) {
         metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
         metrics.insert(Metric::NewMaster.name(), None);
     }
-    FailoverCounts { won: done.len(), failed: attempts.len() - done.len() }
 }
 
 /// Adds the time until the first write after a promotion by sentinels, and its last phase.
@@ -242,16 +246,12 @@ fn phase_lengths(
 
 /// Returns how long a failover that has no winner yet has taken at least, in ms. `None` unless one
 /// is due.
-fn failover_lower_bound(w: &World, state: Recovery) -> Option<f64> {
+fn failover_lower_bound(w: &World, reader: &FailoverReader, state: Recovery) -> Option<f64> {
     if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
     // A failover may also be measured from a delay, for which the trace has no event.
     let delays = w.step_times().filter(|(_, step)| matches!(step.action, Action::Slow { .. }));
-    let last_fault = delays.map(|(at, _)| at).chain(last_trouble(w)).max()?;
+    let last_fault = delays.map(|(at, _)| at).chain(reader.last_trouble()).max()?;
     Some(ms(w.now().since(last_fault)))
-}
-
-fn last_trouble(w: &World) -> Option<SimTime> {
-    w.trace.events.iter().rfind(|event| event.fact.is_trouble()).map(|event| event.at)
 }

@@ -6,8 +6,8 @@ mod protection;
 use std::collections::BTreeMap;
 
 use super::metric::{self, Metric, Unsettled};
+use crate::analysis::account::failovers::{FailoverReader, TracedRun};
 use crate::analysis::explain::experience::{Experience, overload};
-use crate::analysis::explain::summary::Summary;
 pub use crate::support::metrics::{Metrics, round1};
 use engine::base::Dur;
 use engine::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
@@ -17,8 +17,8 @@ use engine::service::{Availability, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::Plan;
+use failovers::add_failover_times;
 pub use failovers::moments;
-use failovers::{FailoverCounts, add_cluster_failovers, add_sentinel_failovers};
 pub(super) use protection::add_protection;
 
 /// Computes the metrics of a finished run.
@@ -27,16 +27,10 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let state = recovery(w);
     let mut metrics = Metrics::new();
     metrics.insert(Metric::Recovered.name(), Some(f64::from(state == Recovery::Complete)));
-    let (failovers, availability) = if w.plan.has_sentinels() {
-        (add_sentinel_failovers(&mut metrics, w, state), Availability::of(w))
-    } else if w.is_cluster() {
-        let availability = Availability::of(w);
-        (add_cluster_failovers(&mut metrics, w, state, &availability), availability)
-    } else {
-        // Only commands promote a replica here.
-        let summary = Summary::of(w);
-        (FailoverCounts { won: summary.failovers.len(), failed: 0 }, summary.availability)
-    };
+    let availability = Availability::of(w);
+    let reader = FailoverReader::of(TracedRun::of(w));
+    add_failover_times(&mut metrics, w, &reader, state, &availability);
+    let failovers = reader.counts();
     add_service_metrics(&mut metrics, w, state, &availability);
     add_count(&mut metrics, Metric::Failovers, failovers.won as u64);
     add_count(&mut metrics, Metric::FailedFailovers, failovers.failed as u64);

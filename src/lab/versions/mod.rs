@@ -17,12 +17,13 @@ use super::measure::measure;
 use super::metric::{self, Metric};
 use super::report::rows::TrialRow;
 use super::{budget::Trials, formed::ClusterCache};
+use crate::analysis::account::failovers::{FailoverReader, TracedRun};
 use crate::scenario::Scenario;
 use crate::support::parallel::par_map_while;
 use engine::base::Lang;
 use engine::check::recovery::RunLength;
 use engine::redis::rules::{Rule, Rules, Version, all};
-use engine::trace::{Fact, Level, phase::Phase};
+use engine::trace::{Level, phase::Phase};
 use engine::world::plan::Action;
 
 /// The number of seeds that tell whether rules have any effect. A cause must change the outage of
@@ -269,12 +270,7 @@ impl RunFigures {
         let world = &outcome.world;
         let metrics = Lang::En.scope(|| measure(&outcome));
         let replaced = Metric::Failovers.get(&metrics).unwrap_or_default() as usize;
-        let elections = world
-            .trace
-            .events
-            .iter()
-            .filter(|e| matches!(e.fact, Fact::ElectionStarted { .. }))
-            .count();
+        let elections = FailoverReader::of(TracedRun::of(world)).counts().elections;
         let mut phases = BTreeMap::new();
         // Later phases are not part of the outage.
         for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {

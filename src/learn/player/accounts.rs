@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use super::failovers::FailoverCache;
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
+use crate::analysis::account::failovers::{FailoverRecord, Method};
 use crate::analysis::explain::obstacle::LostMaster;
 use engine::service::{Availability, RunningAvailability, Service};
 use engine::world::time_travel::Timeline;
@@ -16,6 +18,7 @@ use engine::world::time_travel::Timeline;
 pub struct Accounts {
     totals: TotalsCache,
     service: ServiceCache,
+    failovers: FailoverCache,
     /// What the death of each master would do.
     pub(super) protection: Protection,
     /// The world around the latest action.
@@ -26,13 +29,20 @@ pub struct Accounts {
 impl Accounts {
     /// Returns the totals at the current time of the timeline.
     pub fn totals(&self, timeline: &Timeline) -> Arc<Totals> {
-        self.totals.present(timeline, &self.service)
+        self.totals.present(timeline, &self.service, &self.failovers)
     }
 
     /// Returns the totals at the furthest time that any timeline of this run has reached, of those
     /// that this method has been given.
     pub fn known_totals(&self, timeline: &Timeline) -> Arc<Totals> {
-        self.totals.known(timeline)
+        self.totals.known(timeline, &self.failovers)
+    }
+
+    /// Returns the failovers of a cluster or of sentinels, including those that lie ahead.
+    pub(crate) fn failovers(&self, timeline: &Timeline) -> Vec<Arc<FailoverRecord>> {
+        let mut records = self.failovers.read(timeline);
+        records.retain(|record| record.method != Method::Command);
+        records
     }
 
     /// Returns the state and the history of the service at the current time of the timeline.

@@ -4,12 +4,11 @@
 use std::sync::Arc;
 
 use crate::analysis::explain;
-use crate::analysis::explain::RunningPromotions;
 use crate::learn::player::adviser::{Consultation, needs_time};
 use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::stage::{self, Scene, look_ahead, rewind_to_command};
+use crate::learn::player::stage::{self, Scene, first_command, look_ahead};
 use crate::learn::player::typed_commands::{TypedCommand, TypedCommands};
-use crate::learn::player::{accounts::Accounts, failovers, outline::Outline, totals::Totals};
+use crate::learn::player::{accounts::Accounts, outline::Outline, totals::Totals};
 use crate::scenario::console::steps;
 use engine::base::{Dur, Error, Id, Lang, SimTime};
 use engine::check::recovery::{Ending, RunLength, time_limit};
@@ -38,7 +37,6 @@ pub(crate) struct Branch {
     pub typed: TypedCommands,
     timelines: BranchTimelines,
     lanes: Lanes,
-    promotions: RunningPromotions,
     /// The roles of the nodes when the deployment was formed. Empty until then.
     roles: Vec<Role>,
     accounts: Accounts,
@@ -109,7 +107,6 @@ impl Branch {
             parent: None,
             typed: TypedCommands::default(),
             lanes: Lanes::new(&ahead.world().plan),
-            promotions: RunningPromotions::default(),
             roles: Vec::new(),
             accounts: Accounts::default(),
             ending: None,
@@ -287,7 +284,7 @@ impl Branch {
         Ok(())
     }
 
-    /// Feeds the new events into the lanes.
+    /// Feeds the new events into the lanes and the failovers.
     pub fn read_trace(&mut self) {
         if !self.is_formed() {
             return;
@@ -297,7 +294,9 @@ impl Branch {
             self.roles = world.node_hosts().map(|node| world.view_role(node)).collect();
             self.begin_lanes();
         }
-        failovers::update_lanes(&mut self.lanes, &mut self.promotions, self.timelines.furthest());
+        let timeline = self.timelines.furthest();
+        self.lanes.read(timeline.record(), timeline.names());
+        self.accounts.failovers(timeline);
     }
 
     fn begin_lanes(&mut self) {
@@ -315,10 +314,17 @@ impl Branch {
     /// Plays from `from` to `to`, or only until a command begins a failover. Returns the time that
     /// it reaches.
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
+        self.seek(to);
+        self.rewind_to_command(from);
+        self.current_timeline().now()
+    }
+
+    /// If a command has begun a failover after `before`, goes back to that moment and returns true.
+    /// The whole of it may be shorter than a frame.
+    pub fn rewind_to_command(&mut self, before: SimTime) -> bool {
         let timeline = self.timelines.shown_mut();
-        timeline.seek(to);
-        rewind_to_command(timeline, from);
-        timeline.now()
+        let command = first_command(&self.accounts.failovers(timeline), before, timeline.now());
+        command.inspect(|at| timeline.seek(*at)).is_some()
     }
 
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
@@ -380,7 +386,6 @@ impl Branch {
 
     fn restart_accounts(&mut self) {
         self.lanes = Lanes::new(&self.timelines.ahead.world().plan);
-        self.promotions = RunningPromotions::default();
         self.accounts = Accounts::default();
         self.ending = None;
         self.totals_at_end = None;

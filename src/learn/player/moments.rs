@@ -1,5 +1,6 @@
 //! The moments that matter in a run, between which Enter moves.
 
+use super::failovers::detection_times;
 use super::landmarks::is_turning_point;
 use super::{outline::Outline, stage::RunMoment};
 use crate::scenario::console::steps;
@@ -62,10 +63,14 @@ impl RunMoment<'_> {
         }
         let record = self.timeline.record().iter();
         times.extend(record.filter(|event| is_turning_point(&event.fact)).map(|event| event.at));
-        for failover in &self.lanes.failovers {
-            let milestones = failover.milestones;
-            let turns = [milestones.suspected, milestones.failed, milestones.promoted];
-            times.extend(turns.into_iter().flatten());
+        for failover in self.accounts.failovers(self.timeline) {
+            let [suspected, failed] = detection_times(&failover);
+            let is_false_alarm = failover.abandoned.is_some() && failed.is_none();
+            if !is_false_alarm {
+                times.extend(
+                    [suspected, failed, failover.milestones.promoted].into_iter().flatten(),
+                );
+            }
         }
         let totals = self.accounts.known_totals(self.timeline);
         let outages = totals.outages.iter();

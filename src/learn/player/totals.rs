@@ -2,13 +2,14 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use super::failovers::FailoverCache;
 use super::service_cache::ServiceCache;
-use crate::analysis::explain::{RunningPromotions, promotions_by_command, recap::Recap};
+use crate::analysis::account::failovers::FailoverRecord;
 use engine::base::{Dur, SimTime};
 use engine::check::ledger::{Loss, LossCourse, RequestCounts, WriterLoss};
 use engine::check::{Book, Cause};
 use engine::service::{Availability, Span};
-use engine::trace::{Event, Fact, HostId, sentinel::Kind};
+use engine::trace::HostId;
 use engine::world::{World, time_travel::Timeline};
 
 /// The same figures as `run` reports for a run that ends at this moment.
@@ -98,10 +99,6 @@ struct CacheEntry {
     present: Option<(WorldPosition, Arc<Totals>)>,
     known: Option<(WorldPosition, Arc<Totals>)>,
     known_service: ServiceCache,
-    promotions: RunningPromotions,
-    failovers: Vec<Recap>,
-    /// The number of events that have been searched for promotions.
-    searched_events: usize,
 }
 
 /// Identifies a moment of a run, even among several at the same time.
@@ -124,19 +121,24 @@ impl Clone for TotalsCache {
 }
 
 impl TotalsCache {
-    pub fn present(&self, timeline: &Timeline, service: &ServiceCache) -> Arc<Totals> {
+    pub fn present(
+        &self,
+        timeline: &Timeline,
+        service: &ServiceCache,
+        failovers: &FailoverCache,
+    ) -> Arc<Totals> {
         let mut entry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let world = timeline.world();
         if let Some(totals) = entry.find(world) {
             return totals;
         }
         let (_, availability) = service.read(world);
-        let totals = entry.count(timeline, world, timeline.book(), &availability);
+        let totals = CacheEntry::count(timeline, world, timeline.book(), &availability, failovers);
         entry.present = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
     }
 
-    pub fn known(&self, timeline: &Timeline) -> Arc<Totals> {
+    pub fn known(&self, timeline: &Timeline, failovers: &FailoverCache) -> Arc<Totals> {
         let mut entry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (world, book) = timeline.furthest();
         if let Some((position, totals)) = &entry.known
@@ -146,7 +148,7 @@ impl TotalsCache {
         }
         let totals = entry.find(world).unwrap_or_else(|| {
             let (_, availability) = entry.known_service.read(world);
-            entry.count(timeline, world, book, &availability)
+            CacheEntry::count(timeline, world, book, &availability, failovers)
         });
         entry.known = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
@@ -161,11 +163,11 @@ impl CacheEntry {
     }
 
     fn count(
-        &mut self,
         timeline: &Timeline,
         world: &World,
         book: &Book,
         availability: &Availability,
+        failovers: &FailoverCache,
     ) -> Arc<Totals> {
         let mut requests = RequestCounts::default();
         for client in 0..world.plan.clients.len() {
@@ -180,58 +182,29 @@ impl CacheEntry {
             acked_commands,
             losses: if has_acks { losses(world, book) } else { Vec::new() },
             outages: availability.outages.iter().map(|outage| outage.span).collect(),
-            takeovers: self.takeovers(timeline, world, availability),
+            takeovers: takeovers(&failovers.read(timeline), world, availability),
         })
     }
-
-    fn find_failovers(&mut self, timeline: &Timeline) {
-        let world = timeline.world();
-        let has_elections = world.is_cluster() || world.plan.has_sentinels();
-        // A promotion by command can only be read from a world that has reached it.
-        let events = if has_elections { timeline.record() } else { &world.trace.events };
-        let Some(news) = events.get(self.searched_events..) else { return };
-        self.searched_events = events.len();
-        if has_elections && news.iter().any(is_promotion) {
-            self.promotions.update(timeline.recorded_trace(), timeline.names(), &world.plan);
-            self.failovers = self.promotions.all();
-        } else if !has_elections && news.iter().any(is_new_master) {
-            self.failovers = promotions_by_command(world);
-        }
-    }
-
-    fn takeovers(
-        &mut self,
-        timeline: &Timeline,
-        world: &World,
-        availability: &Availability,
-    ) -> Vec<Takeover> {
-        self.find_failovers(timeline);
-        let mut takeovers = Vec::new();
-        for mut recap in self.failovers.iter().cloned() {
-            recap.link_to(world, availability);
-            let outage = match recap.outage {
-                Some(span) => span.is_over.then_some(span.length()),
-                None => Some(Dur::ZERO),
-            };
-            let promoted = recap.milestones.promoted.filter(|at| *at <= world.now());
-            if let Some((at, by)) = promoted.zip(recap.successor) {
-                takeovers.push(Takeover { at, from: recap.master, by, outage });
-            }
-        }
-        takeovers
-    }
 }
 
-fn is_promotion(event: &Event) -> bool {
-    match &event.fact {
-        Fact::Promoted { .. } => true,
-        Fact::Sentinel(told) => told.event == Kind::Promoted,
-        _ => false,
+/// Selects the failovers that are won by the time of the world.
+fn takeovers(
+    failovers: &[Arc<FailoverRecord>],
+    world: &World,
+    availability: &Availability,
+) -> Vec<Takeover> {
+    let mut takeovers = Vec::new();
+    for record in failovers.iter().filter(|record| record.is_won_by(world.now())) {
+        let Some((at, winner)) = record.milestones.promoted.zip(record.winner) else { continue };
+        let outage = match record.outage(availability) {
+            Some(outage) => outage.span.is_over.then_some(outage.span.length()),
+            None => Some(Dur::ZERO),
+        };
+        let from = record.victim.name(&world.names);
+        takeovers.push(Takeover { at, from, by: winner.name(&world.names), outage });
     }
-}
-
-fn is_new_master(event: &Event) -> bool {
-    matches!(event.fact, Fact::MasterModeEnabled { .. })
+    takeovers.sort_by_key(|takeover| takeover.at);
+    takeovers
 }
 
 fn losses(world: &World, book: &Book) -> Vec<LostWrites> {

@@ -14,6 +14,7 @@ transcripts![
     by_command,
     causes,
     complete_causes,
+    failed_attempts,
     held_up,
     leftovers,
     lost_writes,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::attempt::sentinel_event;
+use crate::analysis::account::failovers::sentinel::sentinel_event;
 use crate::analysis::explain::obstacle::{Drawback, Heir};
 use crate::analysis::explain::watch::{
     KnownPeer, MonitoredMaster, SentinelKnowledge, UnresolvedName,

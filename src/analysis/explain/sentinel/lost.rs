@@ -1,7 +1,7 @@
 //! Reads from a simulated world what decides whether its sentinels can replace a master.
 
-use super::attempt::monitors_group;
 use super::known::{Horizon, monitored_masters};
+use crate::analysis::account::failovers::sentinel::monitors_group;
 use crate::analysis::explain::lost::absence;
 use crate::analysis::explain::obstacle::{Drawback, Heir, LostMaster, Obstacle, Votes};
 use crate::analysis::explain::reach::NodeReach;

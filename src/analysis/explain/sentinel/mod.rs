@@ -2,9 +2,9 @@
 //! failures the deployment survives.
 //!
 //! [`attempts`] needs a trace with all events up to `Level::Notice`, because these include the
-//! [reasons](engine::trace::thought) for a sentinel's decisions. `attempt` finds the attempts,
-//! `votes` collects the votes, `clocks` the timers, `mechanism` the unusual circumstances, and
-//! `placement` builds the table of host failures.
+//! [reasons](engine::trace::thought) for a sentinel's decisions. `attempt` words the record of an
+//! attempt, `steps` its phases, `votes` the votes, `clocks` the timers, and `mechanism` the unusual
+//! circumstances. `placement` builds the table of host failures.
 
 mod attempt;
 mod clocks;
@@ -13,7 +13,6 @@ mod lost;
 mod mechanism;
 mod placement;
 mod steps;
-mod suspicion;
 mod votes;
 
 use engine::base::{Dur, SimTime, tr};
@@ -21,10 +20,10 @@ use engine::trace::{FactId, HostId, phase, thought::Eligible};
 
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
-pub(super) use attempt::attempts_from;
 pub(super) use lost::lost_masters;
 pub(crate) use placement::{NO_NEW_CLIENTS, placements_now};
 pub use placement::{Placement, Row};
+pub(super) use steps::recap;
 
 /// One sentinel's attempt at a failover.
 #[derive(Clone, Debug)]

@@ -5,10 +5,9 @@ use serde::Serialize;
 use super::{PhaseJson, ms};
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Lost;
-use crate::analysis::explain::{self, Ballot, Failover};
-use crate::cli::explain::cluster::{explain_event, mechanisms};
+use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
+use crate::cli::explain::cluster::mechanisms;
 use engine::service::{Availability, Service};
-use engine::trace::Event;
 use engine::trace::text::{denied, headline};
 use engine::world::World;
 
@@ -127,13 +126,13 @@ impl<'a> ClusterJson<'a> {
 impl<'a> FailoverJson<'a> {
     fn of(failover: &Failover, recap: &Recap, w: &'a World, outlook: &[String]) -> Self {
         let at = |time| ms(failover.since(time));
-        let chain = failover.chain.iter().filter_map(|&id| w.trace.get(id));
+        let chain = failover.chain_links(w).into_iter();
         FailoverJson {
             victim: w.names.host_name(failover.victim),
             winner: failover.winner.map(|host| w.names.host_name(host)),
             hindrances: hindrances(failover, w, outlook),
             phases: failover.phases.iter().map(|phase| PhaseJson::of(phase, false, at)).collect(),
-            chain: chain.map(|event| ChainLinkJson::of(event, failover, w)).collect(),
+            chain: chain.map(|link| ChainLinkJson::of(link, failover, w)).collect(),
             ballots: failover.ballots.iter().map(|b| BallotJson::of(b, failover, w)).collect(),
             losers: failover.losers.iter().map(|loser| loser.text(&w.names)).collect(),
             outage: outage(recap),
@@ -143,12 +142,12 @@ impl<'a> FailoverJson<'a> {
 }
 
 impl<'a> ChainLinkJson<'a> {
-    fn of(event: &Event, failover: &Failover, w: &'a World) -> Self {
+    fn of(ChainLink { event, why }: ChainLink<'_>, failover: &Failover, w: &'a World) -> Self {
         ChainLinkJson {
             at: ms(failover.since(event.at)),
             host: w.names.host_name(event.host),
             what: headline(&event.fact, &w.names),
-            why: explain_event(w, failover, event),
+            why,
         }
     }
 }
@@ -194,6 +193,7 @@ fn hindrances(failover: &Failover, w: &World, outlook: &[String]) -> Vec<String>
     }
     match explain::lost_master(w, failover.victim, Some(failover.victim_node)) {
         Some(lost) => [&lost.reasons(), outlook].concat(),
+        None if failover.milestones.is_planned() => vec!["the command was not completed".into()],
         None => vec!["it is back when the run ends".into()],
     }
 }

@@ -1,14 +1,17 @@
 //! The part that a cluster node has in an election: as a candidate, or as a voter.
 
+use std::collections::BTreeMap;
+
 use super::{Phrase, Scene};
+use crate::analysis::account::failovers::{EventKind, FailoverEvent};
 use crate::learn::player::ink::Ink;
-use engine::base::{Dur, SimTime, tr};
-use engine::trace::Fact;
+use engine::base::{Dur, Id, SimTime, tr};
+use engine::trace::HostId;
 
 /// How long a master says for whom it has voted.
 const VOTE_SHOWN: Dur = Dur::secs(1);
 /// An election that has shown no progress for this long is over.
-pub(super) const ELECTION_SHOWN: Dur = Dur::secs(5);
+const ELECTION_SHOWN: Dur = Dur::secs(5);
 
 /// How far a replica's election has come.
 #[derive(Clone, Copy)]
@@ -19,6 +22,24 @@ pub(super) enum Candidacy {
 }
 
 impl Scene<'_> {
+    /// Returns what a node has done in a cluster's failovers in the time for which elections are
+    /// shown, the latest first.
+    fn recent_events_of(&self, node: usize) -> &[FailoverEvent] {
+        let by_host = self.derived.recent_events_of.get_or_init(|| {
+            let mut by_host: BTreeMap<HostId, Vec<FailoverEvent>> = BTreeMap::new();
+            for record in self.failovers.iter().filter(|record| record.cluster().is_some()) {
+                for &event in record.events_between(self.ago(ELECTION_SHOWN), self.now()) {
+                    by_host.entry(event.host).or_default().push(event);
+                }
+            }
+            for events in by_host.values_mut() {
+                events.sort_by_key(|event| std::cmp::Reverse(event.id));
+            }
+            by_host
+        });
+        by_host.get(&HostId::new(node)).map_or(&[], Vec::as_slice)
+    }
+
     /// Returns `None` unless the node is a replica whose election is scheduled or open.
     pub(super) fn candidacy(&self, node: usize) -> Option<Candidacy> {
         if self.failover().is_none() || !self.is_responsive(node) || self.is_master(node) {
@@ -26,16 +47,16 @@ impl Scene<'_> {
         }
         // The latest event about an election decides.
         for event in self.recent_events_of(node) {
-            match event.fact {
-                Fact::VoteReceived { votes, needed, .. } => {
+            match event.kind {
+                EventKind::GetsVote { votes, needed, .. } => {
                     return Some(Candidacy::Counting { votes, needed });
                 }
-                Fact::ElectionStarted { .. } => return Some(Candidacy::Asking),
-                Fact::ElectionScheduled { delay_ms, rank, .. } => {
+                EventKind::AsksForVotes { .. } => return Some(Candidacy::Asking),
+                EventKind::SchedulesElection { delay_ms, rank, .. } => {
                     let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
                     return Some(Candidacy::Scheduled { due, rank });
                 }
-                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => break,
+                EventKind::IsElected | EventKind::Withdraws => break,
                 _ => {}
             }
         }
@@ -67,8 +88,10 @@ impl Scene<'_> {
     /// Returns the candidate that a master has just voted for.
     pub(super) fn voted_for(&self, node: usize) -> Option<usize> {
         self.failover()?;
-        self.recent_events_of(node).iter().find_map(|event| match event.fact {
-            Fact::VoteGranted { to, .. } if event.at >= self.ago(VOTE_SHOWN) => self.owner(to),
+        self.recent_events_of(node).iter().find_map(|event| match event.kind {
+            EventKind::Votes { candidate, .. } if event.at >= self.ago(VOTE_SHOWN) => {
+                Some(candidate.index())
+            }
             _ => None,
         })
     }

@@ -1,18 +1,22 @@
 //! The failover that the captions are about. Its phases are in `timeline`.
 
+use std::sync::Arc;
+
 use super::Scene;
-use crate::learn::player::failovers::{absent_since, drawn_phases, outage_of};
+use super::writes::EndedWrite;
+use crate::analysis::account::failovers::{FailoverEvent, FailoverRecord};
+use crate::learn::player::failovers::{absent_since, detection_times, drawn_phases};
 use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
-use engine::trace::{Event, Fact, HostId};
-use engine::world::probe::lanes::{LaneFailover, MarkKind};
+use engine::trace::{FailoverKind, HostId};
+use engine::world::probe::lanes::MarkKind;
 
-/// How long after a promotion the first write is looked for.
+/// How long after the start of a failover the first write is looked for.
 const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
 /// How long after its request for votes a manual failover counts as open.
 const HANDOVER_SHOWN: Dur = Dur::secs(2);
 
-/// A failover as far as it has come.
+/// What the captions select from the record of a failover, as far as it has come.
 #[derive(Clone, Debug)]
 pub(super) struct FailoverProgress {
     pub victim: usize,
@@ -20,6 +24,8 @@ pub(super) struct FailoverProgress {
     /// The time of the fault or, in a manual failover, of the command.
     pub began: SimTime,
     pub is_manual: bool,
+    /// `None` until the promotion.
+    pub kind: Option<FailoverKind>,
     /// The outage that it explains, which may go on after the promotion.
     pub outage: Option<Span>,
     /// The time of the promotion or, until then, `began`.
@@ -34,6 +40,7 @@ impl FailoverProgress {
             winner: None,
             began,
             is_manual,
+            kind: None,
             outage: None,
             promoted: began,
             awaits_first_write: false,
@@ -75,15 +82,27 @@ impl Scene<'_> {
     }
 
     /// Returns the failovers in which a replica has been promoted by now.
-    fn won_failovers(&self) -> impl Iterator<Item = &LaneFailover> {
-        self.lanes
-            .failovers
-            .iter()
-            .filter(|it| it.milestones.promoted.is_some_and(|won| won <= self.now()))
+    fn won_failovers(&self) -> impl Iterator<Item = &FailoverRecord> {
+        self.failovers.iter().map(Arc::as_ref).filter(|record| record.is_won_by(self.now()))
+    }
+
+    /// Returns what the nodes have done about a master between two times, in the order of the trace.
+    pub(super) fn events_about(
+        &self,
+        victim: usize,
+        from: SimTime,
+        to: SimTime,
+    ) -> Vec<FailoverEvent> {
+        let mut events = Vec::new();
+        for record in self.failovers.iter().filter(|it| it.is_about(HostId::new(victim))) {
+            events.extend_from_slice(record.events_between(from, to));
+        }
+        events.sort_by_key(|event| event.id);
+        events
     }
 
     /// Returns the progress of the last failover, unless another outage has begun since.
-    fn still_relevant(&self, last: &LaneFailover) -> Option<FailoverProgress> {
+    fn still_relevant(&self, last: &FailoverRecord) -> Option<FailoverProgress> {
         let mut finished = self.finished_failover(last)?;
         finished.awaits_first_write = self.awaits_first_write(&finished, last);
         let last_outage = self.availability.outages.last();
@@ -138,11 +157,11 @@ impl Scene<'_> {
     /// Returns since when a master that has yet to be replaced has been in trouble.
     pub(super) fn missed_since(&self, victim: usize) -> Option<SimTime> {
         let fault = self.fault_time(victim);
-        let is_open = |it: &&LaneFailover| {
-            it.victim.index() == victim && it.milestones.promoted.is_none_or(|won| won > self.now())
+        let is_open = |it: &&Arc<FailoverRecord>| {
+            it.is_about(HostId::new(victim)) && !it.is_over_by(self.now())
         };
-        let known = self.lanes.failovers.iter().find(is_open);
-        let suspected = known.and_then(|it| it.milestones.suspected).filter(|at| *at <= self.now());
+        let known = self.failovers.iter().find(is_open);
+        let suspected = known.and_then(|it| detection_times(it)[0]).filter(|at| *at <= self.now());
         let began = fault
             .or(known.and_then(|it| it.milestones.outage_start()))
             .or(suspected)?
@@ -165,23 +184,21 @@ impl Scene<'_> {
         Some(FailoverProgress::open(self.master_of(candidate)?, began, true))
     }
 
-    fn finished_failover(&self, known: &LaneFailover) -> Option<FailoverProgress> {
-        let victim = known.victim.index();
-        let winner = known.winner?.index();
+    fn finished_failover(&self, known: &FailoverRecord) -> Option<FailoverProgress> {
+        let victim = known.victim.host()?.index();
+        let winner = known.winner_host()?.index();
         let won = known.milestones.promoted?;
         if !self.is_node(victim) || !self.is_node(winner) {
             return None;
         }
-        let mut milestones = known.milestones;
-        milestones.writable = milestones.writable.filter(|at| *at <= self.now());
-        let outage =
-            outage_of(&self.availability, known.victim, &milestones).map(|outage| outage.span);
-        let began = drawn_phases(&milestones).first().map_or(won, |time| time.from);
+        let outage = known.outage(&self.availability).map(|outage| outage.span);
+        let began = drawn_phases(&known.milestones).first().map_or(won, |time| time.from);
         Some(FailoverProgress {
             victim,
             winner: Some(winner),
             began,
-            is_manual: milestones.is_planned(),
+            is_manual: known.milestones.is_planned(),
+            kind: Some(known.kind),
             outage,
             promoted: won,
             awaits_first_write: false,
@@ -189,28 +206,25 @@ impl Scene<'_> {
     }
 
     /// Whether the outage is over, but no client has written to the new master yet.
-    fn awaits_first_write(&self, failover: &FailoverProgress, known: &LaneFailover) -> bool {
+    fn awaits_first_write(&self, failover: &FailoverProgress, known: &FailoverRecord) -> bool {
         let Some((winner, won)) = failover.winner.zip(known.milestones.promoted) else {
             return false;
         };
-        known.milestones.writable.is_none_or(|at| at > self.now())
+        known.first_write.is_none_or(|write| write.at > self.now())
             && failover.outage.is_none_or(|span| span.is_over)
-            && self.has_writers_for(winner, failover.began)
-            && !self.has_written(winner, won)
+            && self.now() < failover.began + FIRST_WRITE_DEADLINE
+            && self.has_waiting_writers(winner, failover.began, won)
     }
 
     /// Returns each request for votes so far.
     pub(super) fn vote_requests(&self) -> impl Iterator<Item = VoteRequest> {
-        self.lanes.lanes.iter().enumerate().flat_map(|(candidate, lane)| {
-            let marks = lane.marks.iter().filter(|mark| mark.kind == MarkKind::ElectionStarted);
-            marks
-                .filter(|mark| mark.at <= self.now())
-                .map(move |mark| VoteRequest { candidate, at: mark.at })
-        })
+        let attempts = self.failovers.iter().flat_map(|record| &record.attempts);
+        let begun = attempts.filter(|attempt| attempt.began <= self.now());
+        begun.map(|attempt| VoteRequest { candidate: attempt.candidate.index(), at: attempt.began })
     }
 
     pub(super) fn latest_vote_request(&self) -> Option<VoteRequest> {
-        self.vote_requests().max_by_key(|request| request.at)
+        self.vote_requests().max_by_key(|request| (request.at, request.candidate))
     }
 
     /// Considers sentinels and the victim's shard. Other shards may hold their own elections.
@@ -219,36 +233,24 @@ impl Scene<'_> {
         let requests = self.vote_requests().filter(|VoteRequest { candidate, .. }| {
             self.is_sentinel(*candidate) || shard.is_some_and(|it| it.nodes.contains(candidate))
         });
-        requests.max_by_key(|request| request.at)
+        requests.max_by_key(|request| (request.at, request.candidate))
     }
 
     fn is_slot_of(&self, slot: u16, node: usize) -> bool {
         self.shard_for(slot).is_some_and(|shard| self.shards()[shard].nodes.contains(&node))
     }
 
-    /// Whether a client's write to the winner's shard has succeeded since it won.
-    fn has_written(&self, winner: usize, won: SimTime) -> bool {
-        let succeeds = |event: &Event| match event.fact {
-            Fact::WriteAcked { by, slot, .. } | Fact::WriteAccepted { by, slot } => {
-                // A client behind the wall may still be writing to the old master.
-                by == event.host
-                    && self.is_slot_of(slot, winner)
-                    && !self.world.is_cut_between(by, HostId::new(winner))
-            }
-            _ => false,
+    /// Whether a write to the winner's shard has failed since `began`, and none has succeeded since
+    /// the promotion.
+    fn has_waiting_writers(&self, winner: usize, began: SimTime, won: SimTime) -> bool {
+        let mut writes = self.writes_since(began);
+        writes.retain(|write| write.slot.is_none_or(|slot| self.is_slot_of(slot, winner)));
+        // A client behind the wall may still be writing to the old master.
+        let has_reached_winner = |write: &EndedWrite| {
+            write.succeeded()
+                && write.at >= won
+                && !self.world.is_cut_between(HostId::new(write.client), HostId::new(winner))
         };
-        let events = self.events_since(won).iter();
-        let mut soon = events.take_while(|event| event.at < won + FIRST_WRITE_DEADLINE);
-        soon.any(succeeds)
-    }
-
-    /// Whether a client that can find a new master has failed to write to its shard since `from`.
-    fn has_writers_for(&self, winner: usize, from: SimTime) -> bool {
-        let fails = |event: &Event| match event.fact {
-            Fact::WriteFailed { slot, .. } => self.is_slot_of(slot, winner),
-            Fact::WriteRefused { by, .. } => by == event.host && !self.is_cluster(),
-            _ => false,
-        };
-        self.now() < from + FIRST_WRITE_DEADLINE && self.events_since(from).iter().any(fails)
+        writes.iter().any(|write| !write.succeeded()) && !writes.iter().any(has_reached_winner)
     }
 }

@@ -58,7 +58,7 @@ mod writes;
 
 pub(crate) use caption::Guide;
 pub(crate) use list::{Cell, EventCache, ListFigure, Thread};
-pub(crate) use pace::{Pace, look_ahead, rewind_to_command};
+pub(crate) use pace::{Pace, first_command, look_ahead};
 pub(crate) use parts::*;
 pub(crate) use shards::{SHARD_COLOURS, successor};
 pub(crate) use situation::Situation;
@@ -72,10 +72,11 @@ use self::{
     sides::PartitionSides, timeline::Story,
 };
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
+use crate::analysis::account::failovers::{FailoverEvent, FailoverRecord};
 use crate::analysis::explain::prospect::Prospect;
 use crate::learn::player::typed_commands::TypedCommands;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
-use engine::base::{Bytes, Dur, Id, Lang, SimTime, tr};
+use engine::base::{Bytes, Dur, Lang, SimTime, tr};
 use engine::service::{Availability, Service};
 use engine::trace::{Event, HostId};
 use engine::world::probe::lanes::Lanes;
@@ -146,6 +147,8 @@ pub(crate) struct Scene<'a> {
     world: &'a World,
     typed: &'a TypedCommands,
     lanes: &'a Lanes,
+    /// They include the future, as far as it is known.
+    failovers: Vec<Arc<FailoverRecord>>,
     accounts: &'a Accounts,
     lang: Lang,
     /// The simulated time for which a message stays visible: see [`Scene::play_at`].
@@ -173,7 +176,7 @@ struct SceneCache<'a> {
     owned_ranges: OnceCell<Vec<Vec<SlotRun>>>,
     hosts_by_name: OnceCell<BTreeMap<&'a str, usize>>,
     port_counts: OnceCell<BTreeMap<u16, usize>>,
-    recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
+    recent_events_of: OnceCell<BTreeMap<HostId, Vec<FailoverEvent>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }
 
@@ -186,6 +189,7 @@ impl<'a> Scene<'a> {
             world,
             typed: moment.typed,
             lanes: moment.lanes,
+            failovers: moment.accounts.failovers(moment.timeline),
             accounts: moment.accounts,
             lang: moment.lang,
             message_time: Dur::ZERO,
@@ -301,18 +305,6 @@ impl<'a> Scene<'a> {
         let record = self.timeline.record();
         let past = &record[..record.partition_point(|event| event.at <= self.now())];
         &past[past.partition_point(|event| event.at < from)..]
-    }
-
-    /// Returns what a node has done in the time for which elections are shown, the latest first.
-    fn recent_events_of(&self, node: usize) -> &[&'a Event] {
-        let by_host = self.derived.recent_events_of.get_or_init(|| {
-            let mut by_host: BTreeMap<HostId, Vec<&Event>> = BTreeMap::new();
-            for event in self.events_since(self.ago(candidacy::ELECTION_SHOWN)).iter().rev() {
-                by_host.entry(event.host).or_default().push(event);
-            }
-            by_host
-        });
-        by_host.get(&HostId::new(node)).map_or(&[], Vec::as_slice)
     }
 
     fn ago(&self, span: Dur) -> SimTime {

@@ -1,12 +1,13 @@
 //! The pace of a failover. Each phase takes as long to watch as its caption takes to read, and its
 //! events share that time. For that, the run is simulated a little ahead of what is shown.
 
+use std::sync::Arc;
+
 use super::{Scene, Situation};
+use crate::analysis::account::failovers::{EventKind, FailoverEvent, FailoverRecord};
 use crate::learn::player::speed::Speed;
 use crate::scenario::lesson::text::reading_time;
 use engine::base::{Dur, SimTime};
-use engine::trace::Fact;
-use engine::trace::sentinel::Kind;
 use engine::world::time_travel::Timeline;
 
 /// The wall-clock time for which a message stays visible. Most arrive within a millisecond.
@@ -37,21 +38,23 @@ pub(crate) struct Pace {
     pub next_phase: SimTime,
 }
 
-/// If a command has begun a failover after `before`, goes back to that moment and returns true.
-/// The whole of it may be shorter than a frame.
-pub(crate) fn rewind_to_command(timeline: &mut Timeline, before: SimTime) -> bool {
-    let record = timeline.record();
-    let since = record[record.partition_point(|event| event.at <= before)..].iter();
-    let mut passed = since.take_while(|event| event.at < timeline.now());
-    let command = passed.find(|event| may_be_command(&event.fact)).map(|event| event.at);
-    command.inspect(|at| timeline.seek(*at)).is_some()
+/// Returns when a command, or a sentinel's attempt, first begins between two times.
+pub(crate) fn first_command(
+    failovers: &[Arc<FailoverRecord>],
+    after: SimTime,
+    before: SimTime,
+) -> Option<SimTime> {
+    let first_of = |record: &Arc<FailoverRecord>| {
+        let events = record.events_between(after, before).iter();
+        let mut passed = events.filter(|event| after < event.at && event.at < before);
+        passed.find(|event| is_sudden(record, event)).map(|event| event.at)
+    };
+    failovers.iter().filter_map(first_of).min()
 }
 
-fn may_be_command(fact: &Fact) -> bool {
-    match fact {
-        Fact::Sentinel(news) => news.event == Kind::TryFailover,
-        _ => matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver),
-    }
+/// Returns whether a promotion may follow this event at once, and without a warning.
+fn is_sudden(record: &FailoverRecord, event: &FailoverEvent) -> bool {
+    event.kind.is_command() || record.milestones.by_sentinels && event.kind.is_candidacy()
 }
 
 /// Simulates about `events` more events towards the time that [`Scene::foresight`] asks for, and
@@ -84,10 +87,15 @@ impl Scene<'_> {
             return false;
         }
         let is_missed = self.shards().iter().any(|shard| self.needs_replacing(shard.master));
-        let mut recent = self.events_since(self.ago(FIRST_WRITE_FORESEEN)).iter();
+        let has_just_moved = |record: &Arc<FailoverRecord>| {
+            let is_promotion = |kind| kind == EventKind::Promotes && self.is_cluster();
+            let mut recent =
+                record.events_between(self.ago(FIRST_WRITE_FORESEEN), self.now()).iter();
+            recent.any(|event| is_sudden(record, event) || is_promotion(event.kind))
+        };
         is_missed && !self.is_stuck()
             || matches!(self.situation(), Situation::Won { .. } | Situation::Promoting { .. })
-            || recent.any(|it| may_be_command(&it.fact) || matches!(it.fact, Fact::Promoted { .. }))
+            || self.failovers.iter().any(has_just_moved)
     }
 
     /// Returns the time up to which the run must be simulated for this picture, if it is not yet.

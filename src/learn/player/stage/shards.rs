@@ -1,12 +1,13 @@
 //! Groups the nodes into shards.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::Scene;
+use crate::analysis::account::failovers::FailoverRecord;
 use crate::learn::player::ink::Ink;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
-use engine::world::probe::lanes::{LaneFailover, Lanes};
 use engine::world::probe::view::{Role, SlotRun};
 
 /// The number of colours that the terminal and the page have for shards.
@@ -22,24 +23,22 @@ pub(super) struct StageShard {
 }
 
 /// Returns the node that has replaced this master by `now`, if any.
-pub(crate) fn successor(lanes: &Lanes, node: usize, now: SimTime) -> Option<usize> {
+pub(crate) fn successor(
+    failovers: &[Arc<FailoverRecord>],
+    node: usize,
+    now: SimTime,
+) -> Option<usize> {
     let host = HostId::new(node);
-    let is_done =
-        |failover: &&LaneFailover| failover.milestones.promoted.is_some_and(|won| won <= now);
-    let involves = |f: &&LaneFailover| f.victim == host || f.winner == Some(host);
-    let last = lanes
-        .failovers
-        .iter()
-        .filter(is_done)
-        .filter(involves)
-        .max_by_key(|f| f.milestones.promoted)?;
-    if last.victim == host { last.winner.map(HostId::index) } else { None }
+    let won = failovers.iter().filter(|record| record.is_won_by(now));
+    let own = won.filter(|record| record.is_about(host) || record.winner_host() == Some(host));
+    let last = own.max_by_key(|record| record.milestones.promoted)?;
+    last.winner_host().filter(|&winner| winner != host).map(HostId::index)
 }
 
 impl Scene<'_> {
     /// Returns the node that has replaced this master, unless it has been given slots again.
     pub(super) fn successor(&self, node: usize) -> Option<usize> {
-        let successor = successor(self.lanes, node, self.now())?;
+        let successor = successor(&self.failovers, node, self.now())?;
         if self.owns_slots(node) && self.is_responsive(node) { None } else { Some(successor) }
     }
 
@@ -95,11 +94,10 @@ impl Scene<'_> {
 
     /// Whether the node was promoted, and has not been replaced since.
     pub(super) fn has_won_last(&self, node: usize) -> bool {
-        let has_won = |failover: &LaneFailover| {
-            failover.winner == Some(HostId::new(node))
-                && failover.milestones.promoted.is_some_and(|won| won <= self.now())
+        let has_won = |record: &Arc<FailoverRecord>| {
+            record.winner_host() == Some(HostId::new(node)) && record.is_won_by(self.now())
         };
-        self.lanes.failovers.iter().any(has_won) && self.successor(node).is_none()
+        self.failovers.iter().any(has_won) && self.successor(node).is_none()
     }
 
     /// Returns the shards. Cluster nodes without slots, replicas or a master belong to none.

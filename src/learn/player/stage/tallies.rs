@@ -6,11 +6,12 @@ use std::cmp::Reverse;
 use super::failover::VoteRequest;
 use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Phrase, Scene, Span};
+use crate::analysis::account::failovers::EventKind;
 use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, tr};
 use engine::redis::rules::majority;
-use engine::trace::{Fact, HostId};
+use engine::trace::HostId;
 use engine::world::probe::sentinels::{GroupView, SentinelView};
 use engine::world::probe::view::Opinion;
 
@@ -94,11 +95,13 @@ impl Scene<'_> {
         self.world.sentinel_views().iter().find_map(main_group).map(|it| it.quorum as usize)
     }
 
-    /// Returns for how long a node or a sentinel waits before it suspects a master.
+    /// Returns for how long a node or a sentinel now waits before it suspects a master.
     pub(super) fn timeout_of(&self, node: usize) -> Option<Dur> {
         let host = HostId::new(node);
         if self.is_cluster() {
-            return Some(Dur::ms(self.world.saved_config(host).cluster_node_timeout));
+            let running = self.world.server(host).map(|server| &*server.conf);
+            let conf = running.unwrap_or(self.world.saved_config(host));
+            return Some(Dur::ms(conf.cluster_node_timeout));
         }
         let saved = self.world.hosts[host].disk.sentinel_conf.as_ref();
         let conf = saved.or(self.world.plan.nodes[node].sentinel.as_ref())?;
@@ -192,11 +195,12 @@ impl Scene<'_> {
         let request = self.latest_request_about(failover.victim);
         let VoteRequest { candidate, at } = request.filter(|it| it.at >= failover.began)?;
         let (mut round, mut count) = (0, 0);
-        for event in self.events_since(at).iter().filter(|it| it.host.index() == candidate) {
-            match event.fact {
-                Fact::ElectionStarted { epoch, .. } => round = epoch,
-                Fact::VoteReceived { votes, .. } => count = votes as usize,
-                Fact::ElectionWon { .. } => break,
+        let events = self.events_about(failover.victim, at, self.now());
+        for event in events.iter().filter(|it| it.host.index() == candidate) {
+            match event.kind {
+                EventKind::AsksForVotes { epoch } => round = epoch,
+                EventKind::GetsVote { votes, .. } => count = votes as usize,
+                EventKind::IsElected => break,
                 _ => {}
             }
         }
@@ -207,8 +211,9 @@ impl Scene<'_> {
     fn suspicions(&self, cue: &Cue, needed: usize) -> Option<Phrase> {
         let attempt = self.story()?.attempt;
         let may_count = |node: usize| cue.eyes.is_none_or(|eyes| eyes == node);
-        let declared = self.events_since(attempt.began).iter().find_map(|event| match event.fact {
-            Fact::FailQuorum { node, reports, .. } if self.owner(node) == Some(attempt.victim) => {
+        let events = self.events_about(attempt.victim, attempt.began, self.now());
+        let declared = events.iter().find_map(|event| match event.kind {
+            EventKind::Condemns { reports: Some(reports), .. } => {
                 Some((reports as usize, event.host.index())).filter(|(_, node)| may_count(*node))
             }
             _ => None,

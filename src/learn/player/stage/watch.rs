@@ -7,8 +7,7 @@ use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Id, localized, tr};
 use engine::redis::{Addr, Message};
-use engine::trace::Fact;
-use engine::trace::sentinel::Kind;
+use engine::world::probe::lanes::HelloNews;
 use engine::world::probe::sentinels::SentinelView;
 
 impl Scene<'_> {
@@ -71,21 +70,19 @@ impl Scene<'_> {
     /// master.
     fn news_by_hello(&self) -> Vec<Arrow> {
         let mut arrows: Vec<Arrow> = Vec::new();
-        for event in self.events_since(self.ago(NEWS_SHOWN).max(self.formed_at())) {
-            let Fact::Sentinel(news) = &event.fact else { continue };
-            let Some(about) = &news.about else { continue };
-            let address = Addr { ip: about.at.address(), port: about.at.port };
-            let Some(sender) = self.world.host_at(address).map(|host| host.index()) else {
+        let shown = self.ago(NEWS_SHOWN).max(self.formed_at())..=self.now();
+        for hello in self.lanes.hellos.iter().filter(|hello| shown.contains(&hello.at)) {
+            let Some(sender) = self.world.host_at(Addr::from(hello.from)).map(|it| it.index())
+            else {
                 continue;
             };
-            let text = match news.event {
-                Kind::Sentinel => localized("hello: I exist", "hello：我在这里"),
-                Kind::ConfigUpdate => localized("hello: new master", "hello：新主节点"),
-                _ => continue,
+            let text = match hello.news {
+                HelloNews::NewSentinel => localized("hello: I exist", "hello：我在这里"),
+                HelloNews::NewMaster => localized("hello: new master", "hello：新主节点"),
             };
-            let hearer = event.host.index();
+            let hearer = hello.to.index();
             if sender != hearer && arrows.first().is_none_or(|first| first.from == sender) {
-                let way = self.way_after(self.now().since(event.at));
+                let way = self.way_after(self.now().since(hello.at));
                 let label = text.get(self.lang).to_string();
                 arrows.push(Arrow { way, ..message(sender, hearer, label, Ink::Accent) });
             }

@@ -1,7 +1,6 @@
 //! Navigation through a run: playback and seeking.
 
 use super::{Model, narration::MIN_READING_TIME};
-use crate::learn::player::stage::rewind_to_command;
 use engine::base::{Dur, SimTime, localized};
 use engine::world::plan::Action;
 
@@ -160,10 +159,7 @@ impl Model {
             self.playback.goal = SeekGoal::Nothing;
         }
         let is_automatic = self.playing && self.automatic_speed().is_some() && !self.is_comparing();
-        if is_automatic
-            && !self.cue.is_blind
-            && rewind_to_command(self.branch_mut().current_timeline_mut(), before)
-        {
+        if is_automatic && !self.cue.is_blind && self.branch_mut().rewind_to_command(before) {
             self.playback.goal = SeekGoal::Nothing;
         }
         if self.is_scripted() && self.next_pause(before) == Some(self.now()) {

@@ -57,7 +57,8 @@ impl SentinelReader<'_> {
             if incident.recap.successor.is_some()
                 && let Some(index) = incidents.iter().rposition(is_earlier_attempt)
             {
-                incident.recap.is_retry = true;
+                let times = &mut incident.recap.milestones;
+                times.retried = times.asked.filter(|_| !times.is_manual);
                 incident.remarks.splice(..0, incidents.remove(index).remarks);
             }
             incidents.push(incident);

@@ -8,6 +8,7 @@ use super::{Caller, Command, Cx, Fact, Reply, Server, Spec, Value, help_sub, sub
 use crate::base::Dur;
 use crate::params::{ReplicaOf, SetContext};
 use crate::redis::DiskWrite;
+use crate::trace::Level;
 
 /// The subcommands, in the order of CONFIG HELP. redis: configHelpCommand @7.0.15
 #[rustfmt::skip]
@@ -39,6 +40,9 @@ pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     let loading = server.loading || server.is_loading_async();
     let context = SetContext { loading, local_client: server.is_local(caller.conn) };
     let changed = conf.config_set(&args[2..], context).map_err(|why| Value::error(why.reply()))?;
+    if conf.cluster_enabled && conf.cluster_node_timeout != server.conf.cluster_node_timeout {
+        cx.note(Level::Headline, || Fact::NodeTimeoutSet { ms: conf.cluster_node_timeout });
+    }
     server.conf = Arc::new(conf);
     if !changed.is_empty() {
         server.reconfigure_bus(cx);

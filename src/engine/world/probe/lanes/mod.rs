@@ -1,8 +1,7 @@
-//! The history of a run for the player: one lane per node, and the phases of each failover.
+//! The history of a run for the player: one lane per node.
 //!
 //! It is built from recorded facts only, incrementally as the run continues.
 
-mod failovers;
 mod read;
 
 use std::collections::BTreeMap;
@@ -11,7 +10,6 @@ use std::ops::RangeInclusive;
 use super::view::{Process, Role};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
-use crate::trace::phase::Milestones;
 use crate::trace::{Event, FactId, HostId, sentinel::Place};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::time_travel::Timeline;
@@ -40,7 +38,6 @@ pub enum MarkKind {
     /// The process was killed or exited, or its machine crashed.
     Down,
     Paused,
-    ElectionStarted,
     Won,
     /// A master became a replica.
     Demoted,
@@ -68,43 +65,34 @@ pub struct Lane {
     pub opinions: Vec<(SimTime, HostId, Option<bool>)>,
 }
 
-/// A failover, or an attempt that is under way.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LaneFailover {
-    pub victim: HostId,
-    pub winner: Option<HostId>,
-    pub milestones: Milestones,
+/// A hello message from which a sentinel has learned something.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Hello {
+    pub at: SimTime,
+    pub from: Place,
+    pub to: HostId,
+    pub news: HelloNews,
 }
 
-impl LaneFailover {
-    /// Returns the earliest milestone.
-    pub fn start(&self) -> Option<SimTime> {
-        let Milestones { suspected, failed, asked, promoted, .. } = self.milestones;
-        self.milestones.outage_start().or(suspected).or(failed).or(asked).or(promoted)
-    }
-
-    fn is_over(&self) -> bool {
-        self.milestones.promoted.is_some()
-    }
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HelloNews {
+    /// The receiver did not know the sender.
+    NewSentinel,
+    NewMaster,
 }
 
-/// A lane for each node, and the phases of each failover.
+/// A lane for each node.
 #[derive(Clone, Debug, Default)]
 pub struct Lanes {
     pub lanes: Vec<Lane>,
-    pub failovers: Vec<LaneFailover>,
+    /// In chronological order.
+    pub hellos: Vec<Hello>,
     /// In the order of `lanes`.
     addresses: Vec<Addr>,
     /// Number of facts processed so far.
     done: usize,
     /// Current suspicions, keyed by (suspected node, observer).
     opinions: BTreeMap<(HostId, HostId), Doubt>,
-    /// When each node stopped responding.
-    faults: BTreeMap<HostId, SimTime>,
-    /// When each link was cut, keyed by (sender, receiver).
-    cuts: BTreeMap<(HostId, HostId), SimTime>,
-    /// When each replica last began an election.
-    elections: BTreeMap<HostId, SimTime>,
 }
 
 impl Lanes {
@@ -122,11 +110,6 @@ impl Lanes {
             addresses: plan.nodes.iter().map(NodeSpec::addr).collect(),
             ..Lanes::default()
         }
-    }
-
-    /// Returns the number of facts processed so far.
-    pub fn done(&self) -> usize {
-        self.done
     }
 
     /// Returns a node's state at time `t`.

@@ -1,9 +1,9 @@
 //! What each fact of the trace changes in the lanes.
 
-use super::{Doubt, Lanes, Mark, MarkKind, pairs_starting_with};
+use super::{Doubt, Hello, HelloNews, Lanes, Mark, MarkKind, pairs_starting_with};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
-use crate::trace::sentinel::{Kind, SentinelEvent, SentinelNote, Watched};
+use crate::trace::sentinel::{Kind, SentinelEvent, SentinelNote};
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 use crate::world::NO_HOST;
 use crate::world::probe::view::{Process, Role};
@@ -60,23 +60,14 @@ impl Lanes {
             }
             Fact::Paused => {
                 self.set_process(host, at, Process::Paused);
-                self.faults.insert(host, at);
                 self.add_mark(host, at, MarkKind::Paused, id);
             }
             Fact::Resumed => {
                 self.set_process(host, at, Process::Up);
-                self.faults.remove(&host);
-            }
-            Fact::LinkCut { from, to } if self.has_lane(*from) && self.has_lane(*to) => {
-                self.cuts.insert((*from, *to), at);
-            }
-            Fact::LinkHealed { from, to } => {
-                self.cuts.remove(&(*from, *to));
             }
             Fact::Busy { time, .. } => {
                 self.update_state(host, at, |state| state.process = Process::Busy);
                 self.update_state(host, at + *time, |state| state.process = Process::Up);
-                self.faults.insert(host, at);
             }
             _ => {}
         }
@@ -113,37 +104,15 @@ impl Lanes {
         match &e.fact {
             Fact::Pfail { node } => {
                 self.set_opinion(host_of(*node), host, at, Some(Doubt::Pfail));
-                if self.is_master(host_of(*node)) {
-                    self.failover_after_fault(host_of(*node))
-                        .milestones
-                        .suspected
-                        .get_or_insert(at);
-                }
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.clear_opinion(host_of(*node), host, at)
+                self.set_opinion(host_of(*node), host, at, None)
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
                 self.set_opinion(host_of(*node), host, at, Some(Doubt::Fail));
-                if self.is_master(host_of(*node)) {
-                    self.failover_after_fault(host_of(*node)).milestones.failed.get_or_insert(at);
-                }
-            }
-            Fact::ElectionStarted { .. } => {
-                self.elections.insert(host, at);
-                self.add_mark(host, at, MarkKind::ElectionStarted, id);
-            }
-            Fact::TakingOver => {
-                self.elections.insert(host, at);
             }
             Fact::ElectionWon { .. } => self.add_mark(host, at, MarkKind::Won, id),
-            Fact::Promoted { from } => {
-                self.update_state(host, at, |state| state.role = Role::Master);
-                if host_of(*from) != host {
-                    let election = self.elections.get(&host).copied();
-                    self.note_promotion(host_of(*from), host, at).milestones.asked = election;
-                }
-            }
+            Fact::Promoted { .. } => self.update_state(host, at, |state| state.role = Role::Master),
             _ => {}
         }
     }
@@ -163,17 +132,6 @@ impl Lanes {
             None => self.opinions.remove(&(about, holder)),
         };
         self.recount_opinions(about, at);
-    }
-
-    /// Records that `holder` no longer suspects `about`.
-    fn clear_opinion(&mut self, about: HostId, holder: HostId, at: SimTime) {
-        self.set_opinion(about, holder, at, None);
-        if !self.opinions.keys().any(|(a, _)| *a == about) {
-            // Nobody suspects the node any more. If no node considered it FAIL, this was a false
-            // alarm.
-            self.failovers
-                .retain(|f| f.victim != about || f.is_over() || f.milestones.failed.is_some());
-        }
     }
 
     fn recount_opinions(&mut self, about: HostId, at: SimTime) {
@@ -197,7 +155,6 @@ impl Lanes {
 
     fn record_down(&mut self, host: HostId, at: SimTime, fact: FactId, process: Process) {
         self.set_process(host, at, process);
-        self.faults.insert(host, at);
         self.add_mark(host, at, MarkKind::Down, fact);
     }
 
@@ -205,39 +162,25 @@ impl Lanes {
     fn read_sentinel_event(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
         let about = e.about.as_ref().and_then(|subject| self.host_at(subject.at));
         match (e.event, about) {
-            (Kind::Sdown, Some(about)) => {
-                let is_master = e.about.as_ref().is_some_and(|it| it.kind == Watched::Master);
+            (Kind::Sdown | Kind::OdownCleared, Some(about)) => {
                 self.set_opinion(about, host, at, Some(Doubt::Pfail));
-                if is_master && !self.is_replaced(about) {
-                    self.failover_after_fault(about).milestones.suspected.get_or_insert(at);
-                }
             }
-            (Kind::Odown, Some(about)) => {
-                self.set_opinion(about, host, at, Some(Doubt::Fail));
-                if !self.is_replaced(about) {
-                    self.open_failover(about, None).milestones.failed.get_or_insert(at);
-                }
-            }
-            (Kind::OdownCleared, Some(about)) => {
-                self.set_opinion(about, host, at, Some(Doubt::Pfail))
-            }
-            (Kind::SdownCleared, Some(about)) => self.clear_opinion(about, host, at),
-            (Kind::TryFailover, Some(about)) => {
-                self.add_mark(host, at, MarkKind::ElectionStarted, id);
-                if !self.is_replaced(about) {
-                    self.open_failover(about, None).milestones.asked = Some(at);
-                }
-            }
+            (Kind::Odown, Some(about)) => self.set_opinion(about, host, at, Some(Doubt::Fail)),
+            (Kind::SdownCleared, Some(about)) => self.set_opinion(about, host, at, None),
             (Kind::Elected, _) => self.add_mark(host, at, MarkKind::Won, id),
             (Kind::Promoted, Some(winner)) => {
-                let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
-                if let Some(victim) = master {
-                    self.note_promotion(victim, winner, at);
-                }
                 self.add_mark(winner, at, MarkKind::Won, id);
                 self.update_state(winner, at, |s| s.role = Role::Master);
             }
+            (Kind::Sentinel, _) => self.add_hello(host, at, e, HelloNews::NewSentinel),
+            (Kind::ConfigUpdate, _) => self.add_hello(host, at, e, HelloNews::NewMaster),
             _ => {}
+        }
+    }
+
+    fn add_hello(&mut self, to: HostId, at: SimTime, e: &SentinelEvent, news: HelloNews) {
+        if let Some(sender) = &e.about {
+            self.hellos.push(Hello { at, from: sender.at, to, news });
         }
     }
 }

@@ -1,9 +1,10 @@
 //! The sentences of a caption that say what lies behind a trouble, or what will end it.
 
+use crate::analysis::account::failovers::EventKind;
 use crate::learn::player::stage::{Scene, Situation};
 use engine::base::{Dur, Id, tr};
 use engine::service::{Cause, Reason, Refusal};
-use engine::trace::{CantFailover, Fact, HostId, sentinel::Kind};
+use engine::trace::{CantFailover, HostId};
 
 impl Scene<'_> {
     pub(super) fn background(&self) -> Option<String> {
@@ -106,17 +107,17 @@ impl Scene<'_> {
     }
 
     fn latest_abort(&self) -> Option<String> {
-        for event in self.events_since(self.failover()?.began).iter().rev() {
-            let Fact::Sentinel(logged) = &event.fact else { continue };
-            match logged.event {
-                Kind::AbortNoGoodSlave => {
+        let failover = self.failover()?;
+        for event in self.events_about(failover.victim, failover.began, self.now()).iter().rev() {
+            match event.kind {
+                EventKind::FindsNoReplica => {
                     return Some(tr!(
                         self.lang,
                         "found no suitable replica",
                         "没有找到合适的从节点"
                     ));
                 }
-                Kind::AbortNotElected => {
+                EventKind::LosesElection => {
                     return Some(tr!(self.lang, "elected no leader", "没有选出领头哨兵"));
                 }
                 _ => {}

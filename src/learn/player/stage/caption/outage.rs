@@ -5,7 +5,7 @@ use crate::analysis::explain::outage::story;
 use crate::learn::player::stage::Scene;
 use engine::base::{Id, localized, tr};
 use engine::service::Reason;
-use engine::trace::{Fact, FailoverKind};
+use engine::trace::FailoverKind;
 
 impl Scene<'_> {
     /// Whether a slot that has had a master is not served.
@@ -79,14 +79,7 @@ impl Scene<'_> {
     pub(super) fn explain_shortcut(&self) -> Option<String> {
         let failover = self.failover()?;
         let victim = self.name(failover.victim);
-        let events = self.events_since(failover.began).iter();
-        let mut of_winner = events.filter(|event| Some(event.host.index()) == failover.winner);
-        let kind = of_winner.find_map(|event| match event.fact {
-            Fact::ElectionWon { kind, .. } => Some(kind),
-            Fact::TakingOver => Some(FailoverKind::Takeover),
-            _ => None,
-        })?;
-        match kind {
+        match failover.kind? {
             FailoverKind::Takeover => Some(tr!(
                 self.lang,
                 "TAKEOVER asks for no votes and does not wait for {victim}, so it can lose writes.",

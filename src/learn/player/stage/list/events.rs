@@ -90,9 +90,9 @@ impl Scene<'_> {
         let master = loss.replacement?.master;
         let record = self.timeline.record();
         let replaces = |event: &Event| {
-            let mut failovers = self.lanes.failovers.iter();
+            let mut failovers = self.failovers.iter();
             matches!(event.fact, Fact::Promoted { .. } | Fact::MasterModeEnabled { .. })
-                && failovers.any(|it| it.victim == master && it.winner == Some(event.host))
+                && failovers.any(|it| it.is_about(master) && it.winner_host() == Some(event.host))
         };
         let earlier = entries.iter().filter(|other| other.at <= entry.at);
         earlier.flat_map(|other| other.events()).copied().rfind(|&event| replaces(&record[event]))

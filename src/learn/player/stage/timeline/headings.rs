@@ -169,8 +169,7 @@ impl Scene<'_> {
         let most = majority(all);
         let watch = story.voters.iter().find_map(|&it| self.world.plan.nodes[it].sentinel.as_ref());
         let watched = watch.and_then(|conf| conf.masters.first());
-        let limit =
-            story.voters.first().and_then(|&voter| self.timeout_of(voter)).map(Dur::rounded);
+        let limit = story.timeout.map(Dur::rounded);
         let setting =
             if self.is_cluster() { "cluster-node-timeout" } else { "down-after-milliseconds" };
         let StepKind::Phase(phase) = step.kind else { return Vec::new() };

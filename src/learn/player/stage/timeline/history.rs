@@ -170,8 +170,9 @@ impl<'a, 's> Histories<'a, 's> {
             states.map(|run| run[0]).map(|(at, state)| (at, Input::Syncing(state.syncing))),
         );
         inputs.extend(self.networks.iter().map(|it| (it.from, Input::Network(it))));
-        for failover in self.scene.lanes.failovers.iter().filter(|it| it.victim == host) {
-            let Some((winner, at)) = failover.winner.zip(failover.milestones.promoted) else {
+        for failover in self.scene.failovers.iter().filter(|it| it.is_about(host)) {
+            let Some((winner, at)) = failover.winner_host().zip(failover.milestones.promoted)
+            else {
                 continue;
             };
             inputs.push((at, Input::Replaced(true)));

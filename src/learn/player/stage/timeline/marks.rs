@@ -1,14 +1,12 @@
-//! What each node does in a failover, and the messages between them. Each is an event of the trace.
+//! What each node does in a failover, and the messages between them. Each is an event of its record.
 
 use super::Story;
 use super::state::{Activity, Defeat};
+use crate::analysis::account::failovers::{EventKind, FailoverEvent};
 use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Scene, Span};
 use engine::base::{Id, SimTime, tr};
-use engine::trace::sentinel::{Detail, Kind, SentinelEvent};
-use engine::trace::text::Names;
-use engine::trace::thought::SentinelThought;
-use engine::trace::{CantFailover, Event, Fact, NodeId};
+use engine::trace::{CantFailover, FailoverKind, HostId};
 
 /// With more voters, their reports are not shown, and they share a lane.
 pub(super) const FEW_VOTERS: usize = 5;
@@ -35,17 +33,13 @@ pub(in crate::learn::player::stage) struct Message {
 impl Scene<'_> {
     /// Adds the marks and the messages from the beginning of a failover until a time.
     pub(super) fn add_marks(&self, story: &mut Story, until: SimTime) {
-        let record = self.timeline.record();
-        let first = record.partition_point(|event| event.at < story.attempt.began);
-        let events = record[first..].iter().take_while(|event| event.at <= until);
         let victim = story.attempt.victim;
-        story.judge = events.clone().find_map(|event| match event.fact {
-            Fact::FailQuorum { node, .. } if self.owner(node) == Some(victim) => {
-                Some(event.host.index())
-            }
-            _ => None,
-        });
-        for event in events {
+        let events = self.events_about(victim, story.attempt.began, until);
+        if self.is_cluster() {
+            let is_quorum = |kind| matches!(kind, EventKind::Condemns { reports: Some(_), .. });
+            story.judge = events.iter().find(|it| is_quorum(it.kind)).map(|it| it.host.index());
+        }
+        for event in &events {
             let host = event.host.index();
             if let Some(activity) = (EventReader { scene: self, story, event, host, victim }).read()
             {
@@ -58,72 +52,71 @@ impl Scene<'_> {
 struct EventReader<'a, 's> {
     scene: &'a Scene<'s>,
     story: &'a mut Story,
-    event: &'a Event,
+    event: &'a FailoverEvent,
     host: usize,
     victim: usize,
 }
 
 impl EventReader<'_, '_> {
     fn read(&mut self) -> Option<Activity> {
+        let victim = self.victim;
+        match self.event.kind {
+            EventKind::Suspects => Some(Activity::Suspects(victim)),
+            EventKind::Condemns { .. } => Some(Activity::Condemns(victim)),
+            EventKind::ClearsSuspicion => Some(Activity::Hears(victim)),
+            _ if self.scene.is_cluster() => self.read_cluster_node(),
+            _ => self.read_sentinel(),
+        }
+    }
+
+    fn read_cluster_node(&mut self) -> Option<Activity> {
         let lang = self.scene.lang;
         let victim = self.victim;
-        let is_victim = |node: NodeId| self.scene.owner(node) == Some(victim);
-        let replica = |id| self.scene.owner(id).filter(|it| self.story.replicas.contains(it));
-        match self.event.fact {
-            Fact::Sentinel(ref news) => self.read_sentinel_event(news),
-            Fact::SentinelThought(ref thought) => {
-                self.add_opinions(thought);
+        let replica =
+            |host: HostId| Some(host.index()).filter(|it| self.story.replicas.contains(it));
+        match self.event.kind {
+            EventKind::GetsReport { from } => {
+                self.add_report(from.index());
                 None
             }
-            Fact::Pfail { node } if is_victim(node) => Some(Activity::Suspects(victim)),
-            Fact::Reported { by, node } if is_victim(node) => {
-                self.add_report(self.scene.owner(by)?);
-                None
-            }
-            Fact::FailQuorum { node, .. } | Fact::NodeReplaced { node, .. } if is_victim(node) => {
-                Some(Activity::Condemns(victim))
-            }
-            Fact::FailMessage { from, node } if is_victim(node) => {
+            EventKind::HearsVerdict { from } => {
                 let text = tr!(lang, "{} is FAIL", "{} 已 FAIL", self.scene.name(victim));
                 let verdict = Activity::Condemns(victim);
-                self.add_message(self.scene.owner(from)?, Some(verdict), Span::new(text, Ink::Bad));
+                self.add_message(from?.index(), Some(verdict), Span::new(text, Ink::Bad));
                 Some(verdict)
             }
-            Fact::PfailCleared { node } | Fact::FailCleared { node, .. } if is_victim(node) => {
-                Some(Activity::Hears(victim))
-            }
-            Fact::VoteGranted { to, .. } => Some(self.vote_for(replica(to)?)),
-            Fact::VoteDenied { to, .. } => {
-                let candidate = replica(to)?;
+            EventKind::Votes { candidate, .. } => Some(self.vote_for(replica(candidate)?)),
+            EventKind::Refuses { candidate, .. } => {
+                let candidate = replica(candidate)?;
                 self.add_request_of(candidate);
                 // The vote for a rival says more.
                 let latest = self.story.marks.iter().rfind(|mark| mark.host == self.host);
                 let has_voted = latest.is_some_and(|it| matches!(it.activity, Activity::Voted(_)));
                 (!has_voted).then_some(Activity::Denied(candidate))
             }
-            Fact::ManualRequested { .. } if self.host == victim => Some(Activity::HoldsWrites),
-            Fact::ManualTimedOut if self.host == victim => Some(Activity::Hears(victim)),
+            EventKind::PausesWrites => Some(Activity::HoldsWrites),
+            EventKind::ResumesWrites => Some(Activity::Hears(victim)),
             _ if self.story.replicas.contains(&self.host) => self.read_replica(),
             _ => None,
         }
     }
 
     fn read_replica(&mut self) -> Option<Activity> {
-        Some(match self.event.fact {
-            Fact::ElectionScheduled { delay_ms: 1.., .. } => Activity::AwaitsTurn,
-            Fact::ElectionStarted { .. } => Activity::Asks,
-            Fact::VoteReceived { from, votes, needed } if votes <= needed => {
-                self.add_vote_of(self.scene.owner(from)?);
+        Some(match self.event.kind {
+            EventKind::SchedulesElection { delay_ms: 1.., .. } => Activity::AwaitsTurn,
+            EventKind::AsksForVotes { .. } => Activity::Asks,
+            EventKind::GetsVote { from, votes, needed } if votes <= needed => {
+                self.add_vote_of(from.index());
                 return None;
             }
-            Fact::CantFailover { why: CantFailover::Expired } => {
+            EventKind::CannotFailOver(CantFailover::Expired) => {
                 Activity::GaveUp(Defeat::NoMajority)
             }
-            Fact::CantFailover { why: CantFailover::DataAge } => Activity::GaveUp(Defeat::OldData),
-            Fact::ManualTimedOut => Activity::GaveUp(Defeat::Timeout),
-            Fact::ManualAccepted { forced: false } => Activity::Commanded("CLUSTER FAILOVER"),
-            Fact::ManualAccepted { forced: true } => Activity::Commanded("FAILOVER FORCE"),
-            Fact::ManualOffset { .. } => {
+            EventKind::CannotFailOver(CantFailover::DataAge) => Activity::GaveUp(Defeat::OldData),
+            EventKind::CommandTimesOut => Activity::GaveUp(Defeat::Timeout),
+            EventKind::Commanded(FailoverKind::Manual) => Activity::Commanded("CLUSTER FAILOVER"),
+            EventKind::Commanded(FailoverKind::Forced) => Activity::Commanded("FAILOVER FORCE"),
+            EventKind::LearnsOffset => {
                 let label = Span::new(tr!(self.scene.lang, "my offset", "我的偏移量"), Ink::Text);
                 self.add_message(self.victim, Some(Activity::HoldsWrites), label);
                 return None;
@@ -132,27 +125,23 @@ impl EventReader<'_, '_> {
         })
     }
 
-    fn read_sentinel_event(&mut self, news: &SentinelEvent) -> Option<Activity> {
-        if let Detail::Vote { leader, .. } = &news.detail {
-            let candidate = self.sentinel_with_id(leader).filter(|&it| it != self.host)?;
-            return Some(self.vote_for(candidate));
-        }
-        let about = news.about.as_ref()?;
-        let subject = self.scene.node_listening_at(about.at.into())?;
-        let master = self.scene.node_listening_at(about.master.into());
-        Some(match news.event {
-            Kind::Selected if master == Some(self.victim) => Activity::Promotes(subject),
-            _ if subject != self.victim => return None,
-            Kind::Sdown => Activity::Suspects(subject),
-            Kind::OdownCleared if self.still_suspects() => Activity::Suspects(subject),
-            Kind::SdownCleared | Kind::Reset => Activity::Hears(subject),
-            Kind::Odown => Activity::Condemns(subject),
-            Kind::TryFailover if self.is_commanded() => Activity::Commanded("SENTINEL FAILOVER"),
-            Kind::TryFailover => Activity::Asks,
-            Kind::Elected => self.leadership(),
-            Kind::AbortNotElected => Activity::GaveUp(Defeat::NoMajority),
-            Kind::AbortNoGoodSlave => Activity::GaveUp(Defeat::NoFitReplica),
-            Kind::AbortSlaveTimeout | Kind::AbortMasterTimeout => Activity::GaveUp(Defeat::Timeout),
+    fn read_sentinel(&mut self) -> Option<Activity> {
+        Some(match self.event.kind {
+            EventKind::GetsReport { from } => {
+                self.add_opinion(from.index());
+                return None;
+            }
+            EventKind::RetractsVerdict if self.still_suspects() => Activity::Suspects(self.victim),
+            EventKind::Commanded(_) => Activity::Commanded("SENTINEL FAILOVER"),
+            EventKind::AsksForVotes { .. } => Activity::Asks,
+            EventKind::Votes { candidate, .. } if candidate != self.event.host => {
+                self.vote_for(candidate.index())
+            }
+            EventKind::IsElected => self.leadership(),
+            EventKind::Selects(replica) => Activity::Promotes(replica.host()?.index()),
+            EventKind::LosesElection => Activity::GaveUp(Defeat::NoMajority),
+            EventKind::FindsNoReplica => Activity::GaveUp(Defeat::NoFitReplica),
+            EventKind::PromotionTimesOut => Activity::GaveUp(Defeat::Timeout),
             _ => return None,
         })
     }
@@ -161,18 +150,6 @@ impl EventReader<'_, '_> {
     /// instant.
     fn still_suspects(&self) -> bool {
         self.last_time(self.host, Activity::Hears(self.victim)) != Some(self.event.at)
-    }
-
-    /// Without a command, a sentinel starts a failover only after its ODOWN.
-    fn is_commanded(&self) -> bool {
-        let mut opinions = self.scene.lanes.lanes[self.victim].opinions.iter();
-        let latest =
-            opinions.rfind(|(at, holder, _)| *at <= self.event.at && *holder == self.event.host);
-        !matches!(latest, Some((_, _, Some(true))))
-    }
-
-    fn sentinel_with_id(&self, id: &str) -> Option<usize> {
-        self.scene.host_named(&self.scene.timeline.names().called_by(id)?)
     }
 
     fn last_time(&self, host: usize, activity: Activity) -> Option<SimTime> {
@@ -197,19 +174,12 @@ impl EventReader<'_, '_> {
         }
     }
 
-    /// Adds the replies that have completed the first quorum.
-    fn add_opinions(&mut self, thought: &SentinelThought) {
-        let SentinelThought::Opinions { yes, .. } = thought else { return };
+    /// Adds a reply, if it has completed the first quorum.
+    fn add_opinion(&mut self, sentinel: usize) {
         let verdict = Activity::Condemns(self.victim);
-        if self.story.marks.iter().any(|mark| mark.activity == verdict && mark.at < self.event.at) {
-            return;
-        }
-        for opinion in yes {
-            if self.scene.node_listening_at(opinion.about.into()) == Some(self.victim)
-                && let Some(sentinel) = self.sentinel_with_id(&opinion.of)
-            {
-                self.add_suspicion_of(sentinel);
-            }
+        if !self.story.marks.iter().any(|mark| mark.activity == verdict && mark.at < self.event.at)
+        {
+            self.add_suspicion_of(sentinel);
         }
     }
 

@@ -5,14 +5,14 @@ use std::borrow::Cow;
 use super::history::Histories;
 use super::marks::{Mark, Message};
 use super::state::Activity;
-use crate::learn::player::failovers::{drawn_phases, outage_of};
+use crate::analysis::account::failovers::FailoverRecord;
+use crate::learn::player::failovers::drawn_phases;
 use crate::learn::player::stage::pace::FIRST_WRITE_FORESEEN;
 use crate::learn::player::stage::{Cue, Scene, successor};
 use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
 use engine::trace::HostId;
 use engine::trace::phase::{Milestones, Phase};
-use engine::world::probe::lanes::LaneFailover;
 
 /// The phases of an automatic failover whose first election succeeds.
 const CLUSTER_PHASES: [Phase; 4] =
@@ -57,7 +57,7 @@ pub(super) enum StepKind {
     Afterwards,
 }
 
-/// One failover, with what is known of its future.
+/// What a figure draws of one failover, with what is known of its future.
 #[derive(Clone)]
 pub(in crate::learn::player::stage) struct Story {
     pub attempt: Attempt,
@@ -68,6 +68,8 @@ pub(in crate::learn::player::stage) struct Story {
     pub(super) new_voters: Vec<usize>,
     /// The node that is first to mark the victim FAIL. It may be the replica of any master.
     pub(super) judge: Option<usize>,
+    /// The silence after which a node suspects the victim.
+    pub(super) timeout: Option<Dur>,
     pub(super) outage: Option<Span>,
     pub(super) steps: Vec<Step>,
     /// The time that clients need to find the new master.
@@ -153,14 +155,16 @@ impl Scene<'_> {
                 began <= self.now() && promotion.at <= self.horizon()
             })
         };
-        let known = self.lanes.failovers.iter();
+        let known = self.failovers.iter();
         known.filter_map(|it| self.successful_attempt(it)).filter(is_in_sight).collect()
     }
 
-    pub(super) fn successful_attempt(&self, known: &LaneFailover) -> Option<Attempt> {
-        let milestones = known.milestones;
+    pub(super) fn successful_attempt(&self, known: &FailoverRecord) -> Option<Attempt> {
+        // Only the write of a client that had been refused is drawn as the first write.
+        let first_write = known.first_write.filter(|write| write.client.is_some());
+        let milestones = Milestones { writable: first_write.map(|it| it.at), ..known.milestones };
         let at = milestones.promoted?;
-        let [victim, winner] = [known.victim, known.winner?].map(HostId::index);
+        let [victim, winner] = [known.victim.host()?, known.winner_host()?].map(HostId::index);
         let began = milestones.outage_start().or(milestones.suspected).unwrap_or(at);
         let promotion = Some(Promotion { winner, at, milestones });
         (self.is_node(victim) && self.is_node(winner)).then_some(Attempt {
@@ -205,6 +209,7 @@ impl Scene<'_> {
             attempt,
             new_voters: Vec::new(),
             judge: None,
+            timeout: self.timeout_in(attempt, &voters),
             voters,
             replicas,
             outage: None,
@@ -230,10 +235,27 @@ impl Scene<'_> {
         story
     }
 
+    /// Returns the record of a failover. There is none until a node suspects the master.
+    fn record_of(&self, attempt: Attempt) -> Option<&FailoverRecord> {
+        let all = self.failovers.iter().map(|record| &**record);
+        let mut own = all.filter(|record| record.is_about(HostId::new(attempt.victim)));
+        match attempt.promotion {
+            Some(promotion) => own.find(|record| record.milestones.promoted == Some(promotion.at)),
+            None => own.find(|record| !record.is_over_by(self.now())),
+        }
+    }
+
+    /// Returns the timeout that has ended the silence or, until then, the one that is in force.
+    fn timeout_in(&self, attempt: Attempt, voters: &[usize]) -> Option<Dur> {
+        let suspicion = self.record_of(attempt).and_then(|record| record.detection.suspicion);
+        let past = suspicion.filter(|first| first.at <= self.now()).and_then(|it| it.timeout_ms);
+        past.map(Dur::ms).or_else(|| self.timeout_of(*voters.first()?))
+    }
+
     fn voters_of(&self, attempt: Attempt) -> Vec<usize> {
         let voters = self.world.voters_at(attempt.eve().max(self.formed_at()));
         let is_in_office = |&node: &usize| {
-            node != attempt.victim && successor(self.lanes, node, attempt.began).is_none()
+            node != attempt.victim && successor(&self.failovers, node, attempt.began).is_none()
         };
         voters.into_iter().map(HostId::index).filter(is_in_office).collect()
     }
@@ -258,9 +280,8 @@ impl Scene<'_> {
             // TAKEOVER takes no time at all.
             story.steps.push(Step::new(Phase::Start, Some(promotion.at), Some(promotion.at)));
         }
-        let victim = HostId::new(story.attempt.victim);
-        story.outage =
-            outage_of(&self.availability, victim, &promotion.milestones).map(|it| it.span);
+        let record = self.record_of(story.attempt);
+        story.outage = record.and_then(|it| it.outage(&self.availability)).map(|it| it.span);
         let mut served = promotion.at;
         if let Some(outage) = story.outage {
             served = served.max(outage.to);

@@ -56,7 +56,7 @@ impl Scene<'_> {
 
     /// Returns the first failover in a stretch of time, or else the first fault of a master.
     fn first_attempt(&self, time: Range<SimTime>) -> Option<Attempt> {
-        let known = self.lanes.failovers.iter().filter_map(|it| self.successful_attempt(it));
+        let known = self.failovers.iter().filter_map(|it| self.successful_attempt(it));
         let first = known.filter(|it| time.contains(&it.began)).min_by_key(|it| it.began);
         if first.is_some() || !self.can_fail_over() {
             return first;

@@ -303,3 +303,28 @@ fn phases_are_those_of_explain() {
     assert!(stories.iter().any(|story| story.attempt.promotion.is_none()));
     assert!(stories.iter().any(|story| story.voters.len() == 49));
 }
+
+#[test]
+fn the_silence_has_the_timeout_that_was_in_force() {
+    let scenario =
+        parse("end = '60s'\ncluster = { form = 'settled', config.cluster-node-timeout = 5000 }");
+    let mut player = Player::of(&scenario);
+    let set_timeout = |player: &mut Player, ms: u64| {
+        for node in 2..=6 {
+            player.enter(&format!("n{node} config set cluster-node-timeout {ms}"));
+        }
+    };
+    let rule = |player: &Player| {
+        let scene = player.scene();
+        let story = scene.story().expect("a failover");
+        scene.rule_of(story.steps[0], story).remove(0)
+    };
+    player.go(1000);
+    set_timeout(&mut player, 2000);
+    player.go(2000);
+    player.enter("kill n1");
+    player.go(3000);
+    assert_eq!(rule(&player), "cluster-node-timeout: 2 s", "during the silence");
+    player.go(10_000);
+    assert_eq!(rule(&player), "cluster-node-timeout: 2 s", "after the failover");
+}

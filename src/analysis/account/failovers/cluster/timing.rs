@@ -3,7 +3,7 @@
 use engine::trace::phase::Milestones;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::story::TraceStory;
+use crate::analysis::account::failovers::story::TraceStory;
 use engine::base::SimTime;
 use engine::trace::{Event, Fact, FactId, HostId, NodeId};
 
@@ -20,7 +20,6 @@ pub(super) struct FailoverWindow {
 
 pub(super) struct Timing {
     pub milestones: Milestones,
-    pub announced_delay_ms: Option<i64>,
     /// The event that shows the winner serving its slots.
     pub served: Option<FactId>,
 }
@@ -31,7 +30,7 @@ impl Timing {
         let detection =
             Milestones { began: Some(window.from), ..survivors.detection(window.victim_node) };
         let (Some(winner), Some(won)) = (window.winner, window.won) else {
-            return Timing { milestones: detection, announced_delay_ms: None, served: None };
+            return Timing { milestones: detection, served: None };
         };
         let election = survivors.election(winner, won);
         let served = survivors.first_service(winner, won);
@@ -53,7 +52,7 @@ impl Timing {
             all_ok: if are_all_ok { states.values().map(|e| e.at).max() } else { None },
             ..detection
         };
-        Timing { milestones, announced_delay_ms: election.delay_ms, served }
+        Timing { milestones, served }
     }
 }
 
@@ -61,7 +60,6 @@ impl Timing {
 #[derive(Default)]
 struct ElectionTimes {
     scheduled: Option<SimTime>,
-    delay_ms: Option<i64>,
     started: Option<SimTime>,
     first_vote: Option<SimTime>,
 }
@@ -112,9 +110,8 @@ impl<'a> Survivors<'a> {
         let mut election = ElectionTimes::default();
         for (_, e) in self.events.iter().filter(|(_, e)| e.at <= won) {
             match e.fact {
-                Fact::ElectionScheduled { delay_ms, .. } if e.host == winner => {
-                    election.scheduled = Some(e.at);
-                    election.delay_ms = Some(delay_ms);
+                Fact::ElectionScheduled { .. } if e.host == winner => {
+                    election.scheduled = Some(e.at)
                 }
                 Fact::ElectionStarted { .. } if e.host == winner => election.started = Some(e.at),
                 Fact::VoteGranted { to, .. } if self.story.owner(to) == Some(winner) => {

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::{Ballot, Failover, LoserWhy, story::TraceStory};
+use super::timing::FailoverWindow;
+use super::{Loser, LoserWhy};
+use crate::analysis::account::failovers::AttemptRecord;
+use crate::analysis::account::failovers::story::TraceStory;
 use engine::base::{Dur, SimTime};
 use engine::trace::{CantFailover, Event, Fact, HostId};
 
@@ -89,60 +92,59 @@ impl Mechanism {
     }
 }
 
-/// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the
-/// failover's time window.
+/// Returns the mechanisms that affected a failover, in a fixed order.
 pub(super) fn mechanisms(
     story: TraceStory<'_>,
-    failover: &Failover,
-    to: SimTime,
+    window: FailoverWindow,
+    contest: &[AttemptRecord],
+    losers: &[Loser],
 ) -> Vec<Mechanism> {
-    let mut out = simultaneous_elections(&failover.ballots);
-    out.extend(retries(&failover.ballots));
-    out.extend(fail_by_replica(story, failover, to));
-    out.extend(blips(story, failover, to));
-    out.extend(story.events(failover.injected_at, to).filter_map(|e| recorded_in(story, e)));
-    let stale =
-        failover.losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
+    let mut out = simultaneous_elections(contest);
+    out.extend(retries(contest));
+    out.extend(fail_by_replica(story, window));
+    out.extend(blips(story, window));
+    out.extend(story.events(window.from, window.to).filter_map(|e| recorded_in(story, e)));
+    let stale = losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
     out.extend(stale.map(|l| Mechanism::StaleReplica { host: l.host }));
-    out.extend(delayed_ack(story, failover, to));
+    out.extend(delayed_ack(story, window));
     out
 }
 
-fn simultaneous_elections(mut ballots: &[Ballot]) -> Vec<Mechanism> {
+fn simultaneous_elections(mut attempts: &[AttemptRecord]) -> Vec<Mechanism> {
     let mut out = Vec::new();
-    while let Some(first) = ballots.first() {
-        let is_near = |it: &&Ballot| it.started.since(first.started) <= SIMULTANEOUS_WITHIN;
-        let (group, later) = ballots.split_at(ballots.iter().take_while(is_near).count());
+    while let Some(first) = attempts.first() {
+        let is_near = |it: &&AttemptRecord| it.began.since(first.began) <= SIMULTANEOUS_WITHIN;
+        let (group, later) = attempts.split_at(attempts.iter().take_while(is_near).count());
         if let [_, .., last] = group {
-            let candidates = group.iter().map(|ballot| ballot.candidate).collect();
-            let apart = last.started.since(first.started);
-            out.push(if group.iter().any(|ballot| ballot.won) {
+            let candidates = group.iter().map(|attempt| attempt.candidate).collect();
+            let apart = last.began.since(first.began);
+            out.push(if group.iter().any(|attempt| attempt.has_promoted()) {
                 Mechanism::Contested { candidates, apart }
             } else {
                 Mechanism::SplitVote { candidates, apart }
             });
         }
-        ballots = later;
+        attempts = later;
     }
     out
 }
 
-fn retries(ballots: &[Ballot]) -> Vec<Mechanism> {
+fn retries(attempts: &[AttemptRecord]) -> Vec<Mechanism> {
     let mut out = Vec::new();
     let mut last_start: BTreeMap<HostId, SimTime> = BTreeMap::new();
-    for &Ballot { candidate, started, .. } in ballots {
-        if let Some(before) = last_start.insert(candidate, started) {
-            out.push(Mechanism::Retry { host: candidate, waited: started.since(before) });
+    for &AttemptRecord { candidate, began, .. } in attempts {
+        if let Some(before) = last_start.insert(candidate, began) {
+            out.push(Mechanism::Retry { host: candidate, waited: began.since(before) });
         }
     }
     out
 }
 
-fn fail_by_replica(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {
-    let victim = failover.victim_node;
+fn fail_by_replica(story: TraceStory<'_>, window: FailoverWindow) -> Option<Mechanism> {
+    let victim = window.victim_node;
     let declares = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
-    let host = story.events(failover.injected_at, to).find(declares)?.host;
-    (!story.is_master(host, failover.injected_at)).then_some(Mechanism::FailByReplica { host })
+    let host = story.events(window.from, window.to).find(declares)?.host;
+    (!story.is_master(host, window.from)).then_some(Mechanism::FailByReplica { host })
 }
 
 /// Returns the mechanism that one event shows by itself.
@@ -165,15 +167,15 @@ enum StateChange {
     Fail(SimTime),
 }
 
-fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechanism> {
+fn blips(story: TraceStory<'_>, window: FailoverWindow) -> Vec<Mechanism> {
     let mut changes: BTreeMap<HostId, Vec<StateChange>> = BTreeMap::new();
-    for e in story.events(failover.injected_at, to).filter(|e| e.host != failover.victim) {
+    for e in story.events(window.from, window.to).filter(|e| e.host != window.victim) {
         if let Fact::StateChanged { ok } = e.fact {
             let change = if ok { StateChange::Ok(e.at) } else { StateChange::Fail(e.at) };
             changes.entry(e.host).or_default().push(change);
         }
     }
-    let won = failover.milestones.promoted.unwrap_or(SimTime::MAX);
+    let won = window.won.unwrap_or(SimTime::MAX);
     let mut flapped = Vec::new();
     let mut uncovered = Vec::new();
     let mut longest = Dur::ZERO;
@@ -211,12 +213,12 @@ fn is_relapse(changes: &[StateChange]) -> bool {
     matches!(changes, [StateChange::Ok(_), StateChange::Fail(_), StateChange::Ok(_)])
 }
 
-fn delayed_ack(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {
-    let won = failover.milestones.promoted?;
-    let winner = failover.winner?;
+fn delayed_ack(story: TraceStory<'_>, window: FailoverWindow) -> Option<Mechanism> {
+    let won = window.won?;
+    let winner = window.winner?;
     let running = story.running(won);
     let mut heard: BTreeMap<HostId, Dur> = BTreeMap::new();
-    for (_, e) in story.between(won, to) {
+    for (_, e) in story.between(won, window.to) {
         if let Fact::SlotsMoved { to, .. } = e.fact
             && story.owner(to) == Some(winner)
             && running.contains(&e.host)

@@ -2,29 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{failed_node, is_candidacy, stops_process};
-use crate::analysis::explain::membership::Membership;
-use engine::base::{Id, SimTime};
+use super::membership::Membership;
+use super::stops_process;
+use crate::analysis::account::failovers::{Server, TracedRun};
+use engine::base::{Address, Id, SimTime};
 use engine::redis::registry::Registry;
-use engine::trace::sentinel::Kind;
-use engine::trace::{Event, Fact, FactId, HostId, NodeId, Trace};
+use engine::trace::sentinel::{Kind, Place};
+use engine::trace::{Event, Fact, FactId, HostId, NodeId};
 use engine::world::plan::{Formation, Plan};
 
 /// A per-host index of a trace. When hundreds of masters die together, there are thousands of
 /// events about each of them. The index lets a single failover be explained without scanning them
 /// all.
 #[derive(Clone, Debug, Default)]
-pub(in crate::analysis::explain) struct StoryIndex {
-    pub(super) events_read: usize,
+pub(in crate::analysis::account::failovers) struct StoryIndex {
+    /// The time of the latest event.
+    pub(super) end: Option<SimTime>,
+    pub(super) time_zero: SimTime,
+    pub(super) has_sentinels: bool,
+    pub last_trouble: Option<SimTime>,
     /// For each host, the events in which any node reports something about it.
     pub(super) about: BTreeMap<HostId, Vec<FactId>>,
     /// All events that are not in `about`.
     pub(super) other_events: Vec<FactId>,
-    /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the
-    /// node that they would replace.
-    pub(super) candidates: BTreeMap<NodeId, BTreeSet<HostId>>,
-    /// Like `candidates`, for elections that a command triggered.
-    pub(super) candidates_by_command: BTreeSet<HostId>,
     /// For each sentinel, its events and thoughts.
     pub(super) of_sentinels: BTreeMap<HostId, Vec<FactId>>,
     /// For each host, when a slow command began, and until when it was busy at that moment.
@@ -35,45 +35,70 @@ pub(in crate::analysis::explain) struct StoryIndex {
     pub(super) masters: Membership<HostId>,
     pub(super) in_tilt: Membership<HostId>,
     pub(super) cuts: Membership<(HostId, HostId)>,
+    /// The master that each node has last been told to follow.
+    pub(super) followed: BTreeMap<HostId, Server>,
+    pub(super) node_ids: BTreeMap<HostId, NodeId>,
+    /// Each change of a node's `cluster-node-timeout`, in ms.
+    pub(super) node_timeouts: BTreeMap<HostId, Vec<(SimTime, u64)>>,
+    /// The nodes that have asked for votes in each epoch of a cluster.
+    pub(super) candidates: BTreeMap<u64, Vec<HostId>>,
 }
 
 impl StoryIndex {
-    pub fn new(trace: &Trace, names: &Registry, plan: &Plan) -> StoryIndex {
-        let mut index = StoryIndex::default();
-        index.read(trace, names, plan);
-        index
-    }
-
-    /// Adds the events that are new since the last call.
-    pub fn read(&mut self, trace: &Trace, names: &Registry, plan: &Plan) {
-        self.read_first(trace.events.len(), trace, names, plan);
-    }
-
-    /// Like [`StoryIndex::read`], as if the trace had only `count` events.
-    pub fn read_first(&mut self, count: usize, trace: &Trace, names: &Registry, plan: &Plan) {
-        if self.events_read == 0 {
-            for master in first_masters(plan) {
+    /// Adds the next event of the trace.
+    pub fn add(&mut self, run: TracedRun<'_>, id: FactId, e: &Event) {
+        if self.end.replace(e.at).is_none() {
+            self.has_sentinels = run.plan.has_sentinels();
+            for master in first_masters(run.plan) {
                 self.masters.set(master, true, SimTime::ZERO);
             }
         }
-        for (i, e) in trace.events[..count].iter().enumerate().skip(self.events_read) {
-            let id = FactId::new(i);
-            match subject(e, names) {
-                Some(host) => self.about.entry(host).or_default().push(id),
-                None => self.other_events.push(id),
-            }
-            if matches!(e.fact, Fact::Sentinel(_) | Fact::SentinelThought(_)) {
-                self.of_sentinels.entry(e.host).or_default().push(id);
-            }
-            if is_candidacy(&e.fact) {
-                match failed_node(trace, id) {
-                    Some(failed) => self.candidates.entry(failed).or_default().insert(e.host),
-                    None => self.candidates_by_command.insert(e.host),
-                };
-            }
-            self.follow(e, names, plan);
+        // These are by far the most, and only the failover that they belong to needs them.
+        if matches!(e.fact, Fact::Reported { .. } | Fact::ReportedBack { .. }) {
+            return;
         }
-        self.events_read = count;
+        match subject(e, run.names) {
+            Some(host) => self.about.entry(host).or_default().push(id),
+            None => self.other_events.push(id),
+        }
+        if matches!(e.fact, Fact::Sentinel(_) | Fact::SentinelThought(_)) {
+            self.of_sentinels.entry(e.host).or_default().push(id);
+        }
+        if e.fact.is_time_zero() {
+            self.time_zero = e.at;
+        }
+        if e.fact.is_trouble() {
+            self.last_trouble = Some(e.at);
+        }
+        self.follow(e, run.names, run.plan);
+        self.follow_node(e, run.plan);
+        if let Some(master) = new_master(&e.fact, run.names) {
+            self.followed.insert(e.host, master);
+        }
+    }
+
+    /// Records what an event changes about a node of a cluster.
+    fn follow_node(&mut self, e: &Event, plan: &Plan) {
+        match e.fact {
+            Fact::NodeConfigNew { node }
+            | Fact::NodeConfigLoaded { node }
+            | Fact::HardReset { node } => {
+                self.node_ids.insert(e.host, node);
+            }
+            Fact::ElectionStarted { epoch, .. } => {
+                self.candidates.entry(epoch).or_default().push(e.host);
+            }
+            Fact::NodeTimeoutSet { ms } => {
+                self.node_timeouts.entry(e.host).or_default().push((e.at, ms));
+            }
+            Fact::Started { .. }
+                if let Some(changes) = self.node_timeouts.get_mut(&e.host)
+                    && let Some(node) = plan.nodes.get(e.host.index()) =>
+            {
+                changes.push((e.at, node.conf.cluster_node_timeout));
+            }
+            _ => {}
+        }
     }
 
     /// Records what an event changes about hosts and links.
@@ -113,11 +138,27 @@ fn subject(e: &Event, names: &Registry) -> Option<HostId> {
         Fact::Pfail { node }
         | Fact::PfailCleared { node }
         | Fact::FailMessage { node, .. }
-        | Fact::Reported { node, .. }
         | Fact::SlotsMoved { to: node, .. }
         | Fact::VoteGranted { to: node, .. }
         | Fact::VoteDenied { to: node, .. } => names.owner(node),
         Fact::VoteReceived { .. } => Some(e.host),
+        _ => None,
+    }
+}
+
+/// Returns the master that a node begins to follow with this event.
+fn new_master(fact: &Fact, names: &Registry) -> Option<Server> {
+    match *fact {
+        Fact::ReplicaofEnabled { ip, port, .. } | Fact::ConnectingToMaster { ip, port, .. } => {
+            Some(Server::Address(Place { ip, port }))
+        }
+        Fact::FailoverSynced { ref to } | Fact::FailoverForced { ref to } => {
+            let (host, port) = to.rsplit_once(':')?;
+            Some(Server::Address(Place { ip: Address::parse(host), port: port.parse().ok()? }))
+        }
+        Fact::Reconfigured { master } | Fact::MigratingTo { master } => {
+            names.owner(master).map(Server::Host)
+        }
         _ => None,
     }
 }

@@ -1,7 +1,8 @@
 //! Finds out when each sentinel marked a master as down, and how long it had been silent.
 
-use super::attempt::{sentinel_event, thought};
-use crate::analysis::explain::story::TraceStory;
+use super::context::{sentinel_event, thought};
+use crate::analysis::account::failovers::FirstSuspicion;
+use crate::analysis::account::failovers::story::TraceStory;
 use engine::base::{Dur, SimTime};
 use engine::trace::sentinel::{Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, SentinelThought};
@@ -66,6 +67,22 @@ fn silence_of(e: &Event, master: Place) -> Option<i64> {
     (about.kind == Watched::Master && about.at == master && *for_ms != 0).then_some(*for_ms)
 }
 
+/// Adds the reason that a sentinel has recorded with its SDOWN.
+pub(super) fn with_reason(story: TraceStory<'_>, master: Place, it: &Suspicion) -> FirstSuspicion {
+    let Suspicion { by, at, silent_ms } = *it;
+    let mut first = FirstSuspicion { by, at, timeout_ms: None, silent_ms, replica_ms: None };
+    for e in story.of_sentinel(by).events(at, at) {
+        if let Some(&SentinelThought::Down { ref about, for_ms, limit_ms, why }) = thought(e)
+            && about.kind == Watched::Master
+            && about.at == master
+        {
+            first.timeout_ms = (why == DownWhy::Silent).then_some(limit_ms.unsigned_abs());
+            first.replica_ms = (why == DownWhy::SaysReplica).then_some(for_ms);
+        }
+    }
+    first
+}
+
 /// Drops the suspicions from a time at which the master still answered the candidate. They come
 /// from another fault, such as one that had cut off their own sentinel.
 pub(super) fn drop_earlier_suspicions(
@@ -78,9 +95,8 @@ pub(super) fn drop_earlier_suspicions(
     let Some(silence) = own.silent_ms.map(|ms| Dur::ms(ms.unsigned_abs())) else { return };
     suspicions.retain(|other| {
         let is_earlier = other.at + silence < own.at;
-        let running = || story.running(other.at);
         !is_earlier
-            || [master, candidate].iter().any(|host| !running().contains(host))
+            || [master, candidate].iter().any(|host| !story.is_running(*host, other.at))
             || story.is_cut(master, candidate, other.at)
     });
 }

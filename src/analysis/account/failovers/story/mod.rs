@@ -3,13 +3,16 @@
 
 mod faults;
 mod index;
+mod membership;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use engine::base::{Dur, Id, SimTime};
+use super::{FirstWrite, Server, TracedRun};
+use engine::base::{Address, Dur, Id, SimTime};
 use engine::redis::registry::Registry;
 use engine::redis::rules::{Rules, Version};
+use engine::trace::sentinel::Place;
 use engine::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use engine::world::plan::Plan;
 pub(super) use index::StoryIndex;
@@ -19,28 +22,26 @@ const DEFAULT_NODE_TIMEOUT_MS: u64 = 15_000;
 
 /// A trace with the context needed to interpret it.
 #[derive(Clone, Copy)]
-pub(super) struct TraceStory<'a> {
+pub(in crate::analysis) struct TraceStory<'a> {
     pub trace: &'a Trace,
     pub names: &'a Registry,
     pub plan: &'a Plan,
     index: &'a StoryIndex,
-    /// The relevant events, in chronological order. `None` means all events.
-    focus: Option<&'a [FactId]>,
+    /// The events that queries see, in chronological order.
+    focus: &'a [FactId],
 }
 
 impl<'a> TraceStory<'a> {
-    pub fn new(
-        trace: &'a Trace,
-        names: &'a Registry,
-        plan: &'a Plan,
-        index: &'a StoryIndex,
-    ) -> TraceStory<'a> {
-        TraceStory { trace, names, plan, index, focus: None }
+    /// Leaves out the events that the nodes of a cluster record about each other, such as
+    /// suspicions and votes.
+    pub(super) fn new(run: TracedRun<'a>, index: &'a StoryIndex) -> TraceStory<'a> {
+        let TracedRun { trace, names, plan } = run;
+        TraceStory { trace, names, plan, index, focus: &index.other_events }
     }
 
     /// Limits the story to these events, such as those from [`TraceStory::relevant_events`].
     pub fn limited_to(self, focus: &'a [FactId]) -> TraceStory<'a> {
-        TraceStory { focus: Some(focus), ..self }
+        TraceStory { focus, ..self }
     }
 
     /// Leaves out the events that all nodes record about each other, such as suspicions and votes.
@@ -66,25 +67,19 @@ impl<'a> TraceStory<'a> {
     pub fn relevant_events(
         self,
         victim: HostId,
-        victim_node: NodeId,
         winner: Option<HostId>,
         from: SimTime,
         to: SimTime,
     ) -> Vec<FactId> {
-        let mut hosts: BTreeSet<HostId> = winner.into_iter().chain([victim]).collect();
-        hosts.extend(self.index.candidates.get(&victim_node).into_iter().flatten());
-        hosts.extend(&self.index.candidates_by_command);
+        let hosts: BTreeSet<HostId> = winner.into_iter().chain([victim]).collect();
         let ids = |story: TraceStory<'a>| story.between(from, to).map(|(id, _)| id);
         let mut all = Vec::from_iter(ids(self.without_peer_reports()));
         for host in hosts {
             all.extend(ids(self.about(host)));
         }
-        all.sort_unstable();
+        // This sort merges the parts, each of which is in order.
+        all.sort();
         all
-    }
-
-    fn indexed_events(self) -> &'a [Event] {
-        &self.trace.events[..self.index.events_read]
     }
 
     /// Returns the events from `from` up to and including `to`.
@@ -93,23 +88,10 @@ impl<'a> TraceStory<'a> {
         from: SimTime,
         to: SimTime,
     ) -> impl DoubleEndedIterator<Item = (FactId, &'a Event)> + Clone {
-        let events = self.indexed_events();
-        let at = |id: &FactId| events[id.index()].at;
-        let (first, last) = match self.focus {
-            Some(focus) => {
-                (focus.partition_point(|i| at(i) < from), focus.partition_point(|i| at(i) <= to))
-            }
-            None => {
-                (events.partition_point(|e| e.at < from), events.partition_point(|e| e.at <= to))
-            }
-        };
-        (first..last.max(first)).map(move |position| {
-            let id = match self.focus {
-                Some(focus) => focus[position],
-                None => FactId::new(position),
-            };
-            (id, &events[id.index()])
-        })
+        let events = &self.trace.events;
+        let past = &self.focus[..self.focus.partition_point(|id| events[id.index()].at <= to)];
+        let first = past.partition_point(|id| events[id.index()].at < from);
+        past[first..].iter().map(move |&id| (id, &events[id.index()]))
     }
 
     /// Like [`TraceStory::between`], without the ids.
@@ -126,27 +108,81 @@ impl<'a> TraceStory<'a> {
         self.names.called_by(id).unwrap_or_else(|| id.chars().take(SHORT_ID_LEN).collect())
     }
 
+    pub fn sentinel_with_id(self, id: &str) -> Option<HostId> {
+        self.names.find_host(&self.names.called_by(id)?)
+    }
+
+    pub fn has_sentinels(self) -> bool {
+        self.index.has_sentinels
+    }
+
+    pub fn is_cluster_node(self, host: HostId) -> bool {
+        self.plan.nodes.get(host.index()).is_some_and(|node| node.conf.cluster_enabled)
+    }
+
+    /// Returns when the deployment was formed.
+    pub fn time_zero(self) -> SimTime {
+        self.index.time_zero
+    }
+
     pub fn end(self) -> SimTime {
-        self.indexed_events().last().map_or(SimTime::ZERO, |e| e.at)
+        self.index.end.unwrap_or_default()
+    }
+
+    /// Returns the data node that has an address, or had it before it moved.
+    pub fn server_at(self, at: Place) -> Server {
+        let nodes = &self.plan.nodes;
+        let found = nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(at.into()));
+        let had_it = |&host: &HostId| {
+            let node = nodes.get(host.index());
+            node.is_some_and(|node| node.sentinel.is_none() && node.conf.port == at.port)
+        };
+        let former = || self.names.former_hosts(at.address()).find(had_it);
+        found.map(HostId::new).or_else(former).map_or(Server::Address(at), Server::Host)
+    }
+
+    /// Returns the master that a node has last been told to follow, even if it was promoted since.
+    pub fn master_of(self, replica: HostId) -> Option<HostId> {
+        let place = match self.index.followed.get(&replica) {
+            Some(&Server::Host(master)) => return Some(master),
+            Some(&Server::Address(place)) => place,
+            None => {
+                let configured = self.plan.nodes.get(replica.index())?.conf.replicaof.as_ref()?;
+                Place { ip: Address::parse(&configured.host), port: configured.port }
+            }
+        };
+        self.server_at(place).host()
+    }
+
+    /// Returns the present id of a cluster's node.
+    pub fn node_of(self, host: HostId) -> Option<NodeId> {
+        // A coarse trace does not show how nodes get their ids.
+        let mut all = (0..self.names.node_count()).map(NodeId::new);
+        let known = self.index.node_ids.get(&host).copied();
+        known.or_else(|| all.rfind(|&node| self.owner(node) == Some(host)))
+    }
+
+    /// Returns the nodes of a cluster that have asked for votes in an epoch.
+    pub fn candidates_in(self, epoch: u64) -> &'a [HostId] {
+        self.index.candidates.get(&epoch).map_or(&[], Vec::as_slice)
     }
 
     pub fn owner(self, node: NodeId) -> Option<HostId> {
         self.names.owner(node)
     }
 
-    /// Returns the node's `cluster-node-timeout` in ms.
-    pub fn node_timeout(self, host: HostId) -> u64 {
-        self.plan
-            .nodes
-            .get(host.index())
-            .map_or(DEFAULT_NODE_TIMEOUT_MS, |n| n.conf.cluster_node_timeout)
+    /// Returns the `cluster-node-timeout` that is in force on a node at a time, in ms.
+    pub fn node_timeout(self, host: HostId, at: SimTime) -> u64 {
+        let mut changes = self.index.node_timeouts.get(&host).into_iter().flatten();
+        if let Some(&(_, ms)) = changes.rfind(|(since, _)| *since <= at) {
+            return ms;
+        }
+        let node = self.plan.nodes.get(host.index());
+        node.map_or(DEFAULT_NODE_TIMEOUT_MS, |node| node.conf.cluster_node_timeout)
     }
 
-    /// Breaks a node's election delay down into its components. `at` matters because an upgrade may
-    /// change the formula.
-    pub fn describe_delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
-        let rules = rules_at(self.trace, self.plan, host, at);
-        super::words::describe_delay(&rules, self.node_timeout(host), delay_ms)
+    pub fn is_running(self, host: HostId, at: SimTime) -> bool {
+        self.index.running.contains(host, at)
     }
 
     /// Returns the nodes whose process is running and not paused at the given time.
@@ -175,8 +211,12 @@ impl<'a> TraceStory<'a> {
         sentinels
     }
 
-    /// Returns the client whose write a server accepted at `at`, if the trace shows it.
-    pub fn client_of_write(self, server: HostId, at: SimTime) -> Option<String> {
+    /// Returns the write that a server accepted at `at`.
+    pub fn write_at(self, server: HostId, at: SimTime) -> FirstWrite {
+        FirstWrite { at, client: self.client_of_write(server, at) }
+    }
+
+    fn client_of_write(self, server: HostId, at: SimTime) -> Option<HostId> {
         // A write is recorded twice: by the server, and by the client when the reply arrives.
         let written = self.events(at, at).find_map(|e| match e.fact {
             Fact::WriteAccepted { by, slot } if e.host == server && by != server => Some(slot),
@@ -184,7 +224,7 @@ impl<'a> TraceStory<'a> {
         })?;
         let mut later = self.without_peer_reports().events(at, at + Dur::secs(1));
         let client = later.find(|e| e.fact == Fact::WriteAccepted { by: e.host, slot: written })?;
-        Some(self.names.host_name(client.host).into())
+        Some(client.host)
     }
 
     /// Returns when a host first became a replica, from `from` on.
@@ -194,6 +234,11 @@ impl<'a> TraceStory<'a> {
                 && matches!(e.fact, Fact::Reconfigured { .. } | Fact::ReplicaofEnabled { .. })
         };
         self.without_peer_reports().events(from, self.end()).find(follows).map(|e| e.at)
+    }
+
+    /// Returns the event in which a replica accepted the CLUSTER FAILOVER that led to this one.
+    pub fn command_behind(self, of: FactId) -> Option<FactId> {
+        self.find_cause(of, |fact| matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver))
     }
 
     /// Walks back from an event through its chain of causes, and returns the first event matching
@@ -225,7 +270,7 @@ pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Ru
 }
 
 /// Returns the moment that is `time` before `at`, or else the start of the simulation.
-pub(super) fn earlier_by(at: SimTime, time: Dur) -> SimTime {
+pub(crate) fn earlier_by(at: SimTime, time: Dur) -> SimTime {
     SimTime(at.0.saturating_sub(time.0))
 }
 
@@ -234,17 +279,8 @@ pub(crate) fn just_before(at: SimTime) -> SimTime {
 }
 
 /// Returns whether the event stops or freezes a process.
-pub(super) fn stops_process(fact: &Fact) -> bool {
+pub(crate) fn stops_process(fact: &Fact) -> bool {
     matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
-}
-
-/// Returns whether the event is a replica scheduling or starting an election, or logging why it
-/// cannot.
-pub(super) fn is_candidacy(fact: &Fact) -> bool {
-    matches!(
-        fact,
-        Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. }
-    )
 }
 
 /// Returns the node that the event marks as FAIL, if any.

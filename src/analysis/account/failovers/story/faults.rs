@@ -2,8 +2,7 @@
 
 use super::just_before;
 use super::{TraceStory, stops_process};
-use engine::base::{Dur, Id, Lang, SimTime, tr};
-use engine::trace::text::headline_in;
+use engine::base::{Dur, Id, SimTime};
 use engine::trace::{Event, Fact, FactId, HostId};
 use engine::world::plan::Action;
 use engine::world::routine::{Routine, Schedule};
@@ -78,7 +77,7 @@ impl TraceStory<'_> {
     /// Returns the fault that explains why a node was found to have failed at `at`. `None` if the
     /// node could be reached during the timeout before.
     pub fn fault_behind_failure(self, host: HostId, at: SimTime) -> Option<FactId> {
-        let silent_since = SimTime(at.0.saturating_sub(Dur::ms(self.node_timeout(host)).0));
+        let silent_since = SimTime(at.0.saturating_sub(Dur::ms(self.node_timeout(host, at)).0));
         let moment = [at, silent_since].into_iter().find(|&it| self.is_unreachable(host, it))?;
         self.start_of_absence(host, moment)
     }
@@ -88,17 +87,6 @@ impl TraceStory<'_> {
         self.index.running.left(host, at)
     }
 
-    /// Describes the fault or command that began a failover.
-    pub fn describe_trigger(self, id: FactId) -> Option<String> {
-        let e = self.trace.get(id)?;
-        let name = self.names.host_name(e.host);
-        Some(match e.fact {
-            Fact::Killed => tr!("{name} is killed", "{name} 的进程被杀掉"),
-            Fact::LinkCut { .. } => tr!("a network partition begins", "网络分区开始"),
-            _ => format!("{name} {}", headline_in(&e.fact, self.names, Lang::current())),
-        })
-    }
-
     /// Returns the time of the step that delays a host's messages at time `at`, if a round trip
     /// then takes at least `timeout_ms`. The trace has no event for such a step.
     pub fn delayed_since(self, host: HostId, at: SimTime, timeout_ms: u64) -> Option<SimTime> {
@@ -106,7 +94,7 @@ impl TraceStory<'_> {
         let mut delays = Vec::new();
         for step in &self.plan.steps {
             let Action::Slow { from, to, extra } = &step.action else { continue };
-            let time = self.trace.time_zero() + step.at;
+            let time = self.time_zero() + step.at;
             // Messages that were sent just before its end are delayed, too.
             let is_over = matches!(
                 step.routine,

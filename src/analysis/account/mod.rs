@@ -1,0 +1,3 @@
+//! The account of a run.
+
+pub(crate) mod failovers;
