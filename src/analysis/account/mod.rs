@@ -11,6 +11,8 @@
 //! from it and words it, and does not search the trace. The parts that the checks of a run need as
 //! well are defined in the engine.
 
+pub(crate) mod failovers;
+
 use engine::base::SimTime;
 use engine::check::{Book, Outcome, Writes};
 use engine::service::syncs::{SyncReader, Syncs};

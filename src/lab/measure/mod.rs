@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use super::metric::{self, Metric, Unsettled};
 use crate::analysis::account::Account;
 use crate::analysis::explain::experience::{Experience, overload};
-use crate::analysis::explain::summary::Summary;
 pub use crate::support::metrics::{Metrics, round1};
 use engine::base::Dur;
 use engine::check::ledger::ClientWrites;
@@ -17,8 +16,8 @@ use engine::check::{self, Writes, ledger};
 use engine::service::{Span, syncs::SyncCause};
 use engine::world::World;
 use engine::world::plan::Plan;
+use failovers::add_failover_times;
 pub use failovers::moments;
-use failovers::{FailoverCounts, add_cluster_failovers, add_sentinel_failovers};
 pub(super) use protection::add_protection;
 
 /// Computes the metrics of a finished run.
@@ -28,14 +27,8 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let mut metrics = Metrics::new();
     metrics.insert(Metric::Recovered.name(), Some(f64::from(state == Recovery::Complete)));
     let account = Account::of_run(outcome);
-    let failovers = if w.plan.has_sentinels() {
-        add_sentinel_failovers(&mut metrics, w, state)
-    } else if w.is_cluster() {
-        add_cluster_failovers(&mut metrics, w, state, &account.availability)
-    } else {
-        // Only commands promote a replica here.
-        FailoverCounts { won: Summary::of(w).failovers.len(), failed: 0 }
-    };
+    add_failover_times(&mut metrics, w, &account.failovers, state, &account.availability);
+    let failovers = account.failovers.counts();
     add_service_metrics(&mut metrics, w, state, &account);
     add_count(&mut metrics, Metric::Failovers, failovers.won as u64);
     add_count(&mut metrics, Metric::FailedFailovers, failovers.failed as u64);
