@@ -1,6 +1,7 @@
 //! Reads a run: [`explain`] says what happened and why, [`story`] tells it in a few lines,
 //! [`hindsight`] says what would have helped, and [`advice`] what to do now.
 
+pub(crate) mod account;
 pub(crate) mod advice;
 pub mod explain;
 pub(crate) mod hindsight;

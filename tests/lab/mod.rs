@@ -40,6 +40,7 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     conclusions,
     fail_if_worse,
+    failed_commands,
     failed_trials,
     first_experiments,
     full_disk,

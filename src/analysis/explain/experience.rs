@@ -2,14 +2,15 @@
 //! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
 
 use super::episodes::since_formed;
+use super::operations::slot_move_sentence;
 use super::outage::names;
+use crate::analysis::account::operations::Operations;
 use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
 use engine::base::{Dur, Histogram, tr};
 use engine::check::ledger::clients;
-use engine::redis::tools::cli::subcommand;
 use engine::service::Span;
 use engine::service::syncs::{SyncCause, Syncs};
-use engine::trace::{Event, Fact, HostId};
+use engine::trace::HostId;
 use engine::world::World;
 use engine::world::readings::{Period, Readings};
 
@@ -36,24 +37,13 @@ pub(crate) struct Experience {
     pub stale_reads: u64,
     pub stale_ages: Histogram,
     pub syncs: Syncs,
-    /// The longest one that moves slots.
-    pub tool: Option<ClusterToolRun>,
-}
-
-/// A run of `redis-cli --cluster` with the subcommand `name`.
-#[derive(Clone, Debug)]
-pub(crate) struct ClusterToolRun {
-    host: HostId,
-    name: String,
-    pub span: Span,
-    /// The last line that it printed, if it has failed.
-    pub failure: Option<String>,
+    pub operations: Operations,
 }
 
 /// A part of an [`Experience`] that has its own sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Topic {
-    Tool,
+    SlotMove,
     StaleReads,
     Sync,
     SyncCause,
@@ -107,7 +97,7 @@ impl Experience {
             readings,
             total,
             syncs: Syncs::of(w),
-            tool: longest_tool(w),
+            operations: Operations::of(w),
             ..Experience::default()
         };
         for app in w.apps() {
@@ -132,10 +122,6 @@ impl Experience {
         self.total.lag >= NOTABLE_LAG
     }
 
-    pub fn has_failed_tool(&self) -> bool {
-        self.tool.as_ref().is_some_and(|tool| tool.failure.is_some())
-    }
-
     /// Returns the most important topic on which there is something to say.
     pub fn headline(&self, w: &World) -> Option<Headline> {
         // A replica that fails to synchronise again and again matters more than anything else.
@@ -144,7 +130,7 @@ impl Experience {
         let topics: &[Topic] = if is_loop {
             &[Topic::Sync]
         } else {
-            &[Topic::Tool, Topic::StaleReads, Topic::Sync, Topic::Lag]
+            &[Topic::SlotMove, Topic::StaleReads, Topic::Sync, Topic::Lag]
         };
         topics
             .iter()
@@ -154,9 +140,6 @@ impl Experience {
     /// Returns the sentences about replication, except for a topic that the report already has.
     pub fn sentences_except(&self, w: &World, covered: Option<Topic>) -> Vec<String> {
         let mut topics = Vec::new();
-        if self.has_failed_tool() {
-            topics.push(Topic::Tool);
-        }
         if self.syncs.full() > 0 {
             topics.push(Topic::Sync);
         }
@@ -165,9 +148,9 @@ impl Experience {
         topics.into_iter().filter_map(|topic| self.sentence(w, topic)).collect()
     }
 
-    pub fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
+    fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
         match topic {
-            Topic::Tool => self.tool_sentence(),
+            Topic::SlotMove => self.slot_move_sentence(w),
             Topic::StaleReads => self.stale_sentence(),
             Topic::Sync => self.sync_sentence(w),
             Topic::SyncCause => self.cause_sentence(),
@@ -213,25 +196,9 @@ impl Experience {
         )
     }
 
-    fn tool_sentence(&self) -> Option<String> {
-        let ClusterToolRun { name, span, failure, .. } = self.tool.as_ref()?;
-        let time = span.length().readable();
-        Some(if let Some(line) = failure {
-            tr!(
-                "`redis-cli --cluster {name}` failed after {time}: `{line}`.",
-                "`redis-cli --cluster {name}` 在 {time} 后失败：`{line}`。"
-            )
-        } else if span.is_over {
-            tr!(
-                "`redis-cli --cluster {name}` took {time}.",
-                "`redis-cli --cluster {name}` 用时 {time}。"
-            )
-        } else {
-            tr!(
-                "`redis-cli --cluster {name}` was not done after {time}.",
-                "`redis-cli --cluster {name}` 在 {time} 后仍未完成。"
-            )
-        })
+    fn slot_move_sentence(&self, w: &World) -> Option<String> {
+        let longest = self.operations.longest_slot_move()?;
+        (!longest.is_running()).then(|| slot_move_sentence(w, longest))
     }
 
     fn stale_sentence(&self) -> Option<String> {
@@ -319,28 +286,4 @@ impl Experience {
         }
         (!parts.is_empty()).then(|| parts.join(&tr!(" ", "")))
     }
-}
-
-fn longest_tool(w: &World) -> Option<ClusterToolRun> {
-    let mut tools = Vec::new();
-    for &Event { at, host, ref fact, .. } in &w.trace.events {
-        if let Fact::ToolStarted { line } = fact
-            && let Some(name @ ("reshard" | "rebalance" | "fix")) = subcommand(line.split(' '))
-        {
-            let span = Span { from: at, to: w.now(), is_over: false };
-            let failure = tool_failure(w, host);
-            tools.push(ClusterToolRun { host, name: name.into(), span, failure });
-        } else if let Fact::ToolEnded { .. } = fact
-            && let Some(tool) = tools.iter_mut().rfind(|it| it.host == host && !it.span.is_over)
-        {
-            tool.span = Span { to: at, is_over: true, ..tool.span };
-        }
-    }
-    tools.into_iter().max_by_key(|tool| (!tool.span.is_over, tool.span.length()))
-}
-
-fn tool_failure(w: &World, host: HostId) -> Option<String> {
-    let tool = w.tool(host).filter(|tool| tool.exit_code().is_some_and(|code| code != 0))?;
-    let last = tool.output().iter().map(|line| line.trim()).rfind(|line| !line.is_empty());
-    Some(last.unwrap_or_default().into())
 }

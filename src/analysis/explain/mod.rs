@@ -28,6 +28,7 @@ mod mechanism;
 mod membership;
 pub(crate) mod obstacle;
 mod obstacle_text;
+pub(crate) mod operations;
 pub(crate) mod outage;
 mod outline;
 mod phase_table;

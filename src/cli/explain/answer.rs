@@ -6,17 +6,17 @@ use std::collections::BTreeSet;
 
 use super::phases::{phase_spread_table, share_sentence};
 use crate::analysis::explain::episodes::since_formed;
-use crate::analysis::explain::experience::{Experience, Topic};
+use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::just_before;
 use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::summary::{Restart, Summary};
+use crate::analysis::explain::summary::Summary;
 use crate::cli::{causes, notes, outages};
 use crate::support::report::{Column, Report, Table, Tone, abbreviated_names};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, SimTime, tr};
 use engine::service::MIN_OUTAGE;
-use engine::trace::Fact;
 use engine::trace::phase::Phase;
+use engine::world::probe::conditions::Conditions;
 use engine::world::{World, unsimulated};
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
@@ -35,15 +35,19 @@ pub(super) enum StorySize {
     Minimal,
 }
 
-/// Adds what happened, and why.
+/// Adds what happened, and why. `unfinished` names the commands that have not succeeded.
 pub(super) fn add(
     report: &mut Report,
     w: &World,
     summary: &Summary,
     ending: &Ending<'_>,
+    unfinished: Option<String>,
     size: StorySize,
 ) {
     report.answer(ending.tone(Tone::Strong), ending.append_verdict(history(w, summary)));
+    if let Some(unfinished) = unfinished {
+        report.answer(Tone::Warning, unfinished);
+    }
     report.caveat(unsimulated::caveat([&*w.plan]));
     notes::add_misses(report, w);
     report.blank();
@@ -91,18 +95,12 @@ fn history(w: &World, summary: &Summary) -> String {
 /// Adds what the run meant for the clients and their data.
 fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: StorySize) {
     outages::add_clients(report, w, summary);
-    let experience = Experience::of(w);
     if size != StorySize::Minimal
         && let Some(headline) = summary.headline(w)
     {
-        for sentence in experience.sentences_except(w, Some(headline.topic)) {
+        for sentence in Experience::of(w).sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }
-    } else if experience.has_failed_tool()
-        && !summary.failovers.is_empty()
-        && let Some(sentence) = experience.sentence(w, Topic::Tool)
-    {
-        report.text(sentence);
     }
     causes::add_losses(report, w, summary);
     add_outdated_successors(report, w, summary);
@@ -239,7 +237,11 @@ fn add_failed_attempts(report: &mut Report, summary: &Summary) {
 
 /// Names the masters that came back without data. With clients, the lost writes say more.
 fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
-    let empty = summary.restarts.iter().filter(|restart| loaded_no_file(w, restart));
+    let conditions = Conditions::of(&w.trace.events);
+    let empty = summary.restarts.iter().filter(|restart| {
+        let ready = w.host(&restart.master).and_then(|it| conditions.when_ready(it, restart.to));
+        ready.is_some_and(|condition| !condition.has_loaded)
+    });
     let masters = BTreeSet::from_iter(empty.map(|restart| &restart.master));
     if summary.losses.is_none() && summary.lost_data.is_empty() && !masters.is_empty() {
         report.text(tr!(
@@ -248,17 +250,4 @@ fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
             abbreviated_names(&Vec::from_iter(masters))
         ));
     }
-}
-
-/// Returns whether the master became ready without loading anything first.
-fn loaded_no_file(w: &World, restart: &Restart) -> bool {
-    let later = &w.trace.events[w.trace.events.partition_point(|e| e.at < restart.to)..];
-    for event in later.iter().filter(|e| w.names.host_name(e.host) == restart.master) {
-        match event.fact {
-            Fact::Loaded { .. } => return false,
-            Fact::Ready { .. } => return true,
-            _ => {}
-        }
-    }
-    false
 }

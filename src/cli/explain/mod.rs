@@ -34,6 +34,7 @@ use crate::scenario::{Scenario, Source};
 use crate::support::report::Report;
 use crate::verify::hunt::defect_folder;
 use engine::base::{Error, Lang, tr};
+use engine::check::Outcome;
 use engine::world::World;
 use investigation::{Investigation, investigate};
 use json::ExplanationJson;
@@ -135,7 +136,13 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     }
     let ending = Ending::of_run(&outcome);
     let summary = ending.summary();
-    let run = ExplainedRun { scenario: &scenario, source: &source, world: &outcome.world, ending };
+    let run = ExplainedRun {
+        scenario: &scenario,
+        source: &source,
+        outcome: &outcome,
+        world: &outcome.world,
+        ending,
+    };
     let mut story = Report::default();
     if matches!(args.format, Format::Text) {
         story = report::story(&run, &summary);
@@ -172,6 +179,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
 struct ExplainedRun<'a> {
     scenario: &'a Scenario,
     source: &'a Source,
+    outcome: &'a Outcome,
     world: &'a World,
     ending: Ending<'a>,
 }

@@ -4,6 +4,8 @@ use super::answer::{self, StorySize};
 use super::investigation::Investigation;
 use super::plan::PlanSize;
 use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
+use crate::analysis::account::operations::Operations;
+use crate::analysis::explain::operations::unfinished;
 use crate::analysis::explain::summary::Summary;
 use crate::cli::notes;
 use crate::cli::output::{self, MAX_LINES};
@@ -44,7 +46,9 @@ fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> 
         report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
         add_mishaps(&mut report, w);
     }
-    answer::add(&mut report, w, summary, &run.ending, size);
+    let is_lesson = run.scenario.lesson.is_some();
+    let unfinished = unfinished(run.outcome, &Operations::of(w), is_lesson, report.is_verbose());
+    answer::add(&mut report, w, summary, &run.ending, unfinished, size);
     report.blank();
     run.ending.add_state(&mut report, &summary.lost);
     add_details(&mut report, w, summary);

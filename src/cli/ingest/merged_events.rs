@@ -6,15 +6,16 @@ use crate::operate::ingest::Ingested;
 use crate::operate::ingest::outage::time_of_day;
 use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, Error, Lang, tr};
+use engine::trace::Event;
 use engine::trace::text::{Topic, headline_in};
-use engine::trace::{Event, Fact, Level};
 
 /// The timeline is laid out in parts of this many rows, because it can have millions.
 const TIMELINE_ROWS: usize = 10_000;
 
 /// Prints the report, and then the events of each day with their distance from `zero`.
 pub(super) fn show_after(mut report: Report, all: &Ingested, zero: u64) -> Result<(), Error> {
-    let events: Vec<&Event> = all.trace.events.iter().filter(|e| is_shown(&e.fact)).collect();
+    let events: Vec<&Event> =
+        all.trace.events.iter().filter(|e| e.fact.is_main_log_line()).collect();
     for day in events.chunk_by(|a, b| format_date(a.clock) == format_date(b.clock)) {
         report.heading(tr!("Timeline of {}", "{} 的时间线", format_date(day[0].clock)));
         for part in day.chunks(TIMELINE_ROWS) {
@@ -25,13 +26,6 @@ pub(super) fn show_after(mut report: Report, all: &Ingested, zero: u64) -> Resul
         }
     }
     output::show(&report)
-}
-
-/// Returns whether the timeline shows an event. Besides headlines, it shows shutdown requests and
-/// role changes, which help to explain an outage if other logs are missing.
-fn is_shown(fact: &Fact) -> bool {
-    fact.level() == Level::Headline
-        || matches!(fact, Fact::ShutdownRequested | Fact::RoleSeen { .. })
 }
 
 /// Lists events with their logged time of day and their distance from `zero`.

@@ -1,7 +1,6 @@
 //! The part of `ingest`'s report that quotes other lines which report trouble.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use super::layout::Room;
 use super::verdict::{format_quote, max_shown};
@@ -9,7 +8,6 @@ use crate::operate::ingest::Analysis;
 use crate::operate::ingest::warnings::LogWarning;
 use crate::support::report::{Report, counted};
 use engine::base::{Dur, listed, tr};
-use engine::trace::Fact;
 
 /// Without `-v`, the maximum number of kinds of warnings.
 const MAX_WARNINGS: usize = 4;
@@ -25,17 +23,9 @@ pub(super) fn first_meaning(analysis: &Analysis) -> Option<String> {
 
 /// Says for how long each process was down whose log shows both its shutdown and its next start.
 pub(super) fn add_restarts(report: &mut Report, analysis: &Analysis, room: Room) {
-    let mut stopped = BTreeMap::new();
-    let mut restarts = Vec::new();
-    for event in &analysis.all.trace.events {
-        if event.fact == Fact::ShutdownRequested {
-            stopped.insert(event.host, event.clock);
-        } else if matches!(event.fact, Fact::Started { .. })
-            && let Some(since) = stopped.remove(&event.host)
-        {
-            restarts.push((Dur(event.clock.saturating_sub(since)), event.host));
-        }
-    }
+    let downtimes = analysis.restarts.iter();
+    let mut restarts =
+        Vec::from_iter(downtimes.map(|it| (Dur(it.started.saturating_sub(it.stopped)), it.host)));
     restarts.sort_by_key(|&(time, _)| Reverse(time));
     for (time, host) in restarts.into_iter().take(max_shown(report, room, MAX_WARNINGS)) {
         let name = analysis.all.names.host_name(host);

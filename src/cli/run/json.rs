@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
+use super::operations::OperationJson;
 use crate::analysis::advice::json::DiagnosisJson;
 use crate::analysis::explain::episodes::Blame;
 use crate::analysis::explain::{self, Failover, experience::Experience};
@@ -29,6 +30,7 @@ pub(super) struct RunJson<'a> {
     losses: Vec<LossJson<'a>>,
     lost_data: Vec<LostDataJson<'a>>,
     missed_steps: Vec<MissJson<'a>>,
+    operations: Vec<OperationJson<'a>>,
     /// A sentence for each pair of releases in the cluster that fails on real servers.
     known_failures: Vec<String>,
     requests: Option<RequestsJson>,
@@ -165,6 +167,7 @@ impl<'a> RunJson<'a> {
             losses: LossJson::all(w, &summary, blame),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
+            operations: OperationJson::all(outcome, &experience.operations),
             known_failures: MixedCluster::of_run(w).known_failures(),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
             writes: WritesJson::of(outcome),

@@ -5,6 +5,7 @@ mod event_list;
 mod experience;
 mod json;
 mod logs;
+mod operations;
 mod report;
 mod writes;
 

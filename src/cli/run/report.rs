@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{checks, event_list, writes::Writes};
 use crate::analysis::explain::experience::Experience;
+use crate::analysis::explain::operations::unfinished;
 use crate::analysis::explain::summary::Summary;
 use crate::cli::notes::{add_misses, add_notes, title};
 use crate::cli::output::MAX_LINES;
@@ -218,7 +219,11 @@ impl RunReport<'_> {
         let failure = checks::failure(self.outcome);
         let verdict = join_verdict(self.world, &self.ending, &self.summary, &self.writes);
         let caveat = unsimulated::caveat([&*self.scenario.plan]);
-        let texts = [&title, &verdict].into_iter().chain(&failure).chain(&caveat);
+        let is_lesson = self.scenario.lesson.is_some();
+        let operations = &self.experience.operations;
+        let unfinished = unfinished(self.outcome, operations, is_lesson, report.is_verbose());
+        let texts =
+            [&title, &verdict].into_iter().chain(&failure).chain(&caveat).chain(&unfinished);
         let lines: usize = texts.map(|text| wrap::wrap(text, DEFAULT_WIDTH).len()).sum();
         // The title moves below the verdict if it would push the verdict too far down.
         let title_fits_above = lines <= VERDICT_LINES;
@@ -238,6 +243,9 @@ impl RunReport<'_> {
         let tone =
             if has_losses || !known_failures.is_empty() { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
+        if let Some(unfinished) = unfinished {
+            report.answer(Tone::Warning, unfinished);
+        }
         report.caveat(caveat);
         let is_simulated = self.world.plan.real_program().is_none();
         for warning in if is_simulated { mixed.warnings() } else { known_failures } {

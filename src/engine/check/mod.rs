@@ -122,6 +122,8 @@ impl fmt::Display for Verdict {
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub world: World,
+    /// What the scenario has expected, in chronological order.
+    pub expectations: Vec<Expectation>,
     pub verdicts: Vec<Verdict>,
     pub invariants: Vec<InvariantResult>,
     /// The outcome of the clients' writes. See [`ledger()`].

@@ -159,6 +159,7 @@ impl Run {
         let is_stopped = self.is_stopped();
         Outcome {
             world: self.world,
+            expectations: script.expectations.clone(),
             verdicts: self.verdicts,
             invariants,
             book: self.monitor.book,

@@ -20,6 +20,9 @@ fn is_zero(number: &u64) -> bool {
 /// How much detail a trace records. Each level includes the ones before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub enum Level {
+    /// What has come of an operator's commands. Every trace has these events. They only state the
+    /// result of other events, so neither the digest nor a list of events includes them.
+    Account,
     /// The main events of the run: faults, detection, votes, promotions, cluster states.
     Headline,
     /// Lines that Redis logs at the notice and warning levels.
@@ -161,6 +164,10 @@ pub enum Fact {
     ClockJumped { by_ms: i64 },
     /// A node executed an operator's command.
     Command { text: Arc<str>, reply: Arc<str> },
+    /// The first reply to the command that is this event's cause has reached the operator.
+    Replied { reply: Arc<str> },
+    /// An operator's command found no running process on this host.
+    CommandMissed { text: Arc<str> },
     /// The scenario shows a caption to the reader (`say`).
     Say { text: Arc<str> },
 
@@ -354,6 +361,8 @@ pub enum Fact {
     SlotMoveDone { to: NodeId, ms: u64, keys: u32 },
     /// The migration failed, and the slots stay where they are.
     SlotMoveFailed { slots: Arc<str>, why: Arc<str> },
+    /// This node has given up an import, and will not retry it. Occurs only in Redis.
+    ImportCancelled { slots: Arc<str>, why: Arc<str> },
     /// Any other log line: most are about a migration.
     SlotMoveLog { text: Arc<str>, warning: bool },
 
@@ -564,6 +573,15 @@ pub enum Fact {
     Printed { text: Arc<str>, routine: bool },
     /// redis-cli was started with this command line.
     ToolStarted { line: Arc<str> },
+    /// This redis-cli has sent the command that is this event's cause.
+    ToolSent,
+    /// redis-cli has moved the keys of a slot, and the target has accepted it as its own.
+    ToolMovedSlot { slot: u16 },
+    /// redis-cli asks the servers to migrate these slots atomically.
+    ToolRequestedMove { slots: Arc<str> },
+    /// redis-cli exits without having done its task, whatever its exit code. `line` is the output
+    /// that says so. `lacks_yes` is true if it has asked a question that `--cluster-yes` answers.
+    ToolFailed { line: Arc<str>, lacks_yes: bool },
     /// redis-cli exited.
     ToolEnded { code: u8 },
     /// This node received a command.
@@ -571,14 +589,6 @@ pub enum Fact {
 }
 
 impl Fact {
-    /// Returns whether this is a fault or a command that can begin a failover.
-    pub fn is_trouble(&self) -> bool {
-        let is_command = matches!(self, Fact::ManualAccepted { .. } | Fact::TakingOver);
-        let is_stop = matches!(self, Fact::Killed | Fact::Crashed | Fact::Exited { .. });
-        let is_block = matches!(self, Fact::Paused | Fact::Busy { .. } | Fact::LinkCut { .. });
-        is_command || is_stop || is_block
-    }
-
     /// Returns whether this fact marks time zero, from which the scenario's step times are
     /// measured.
     pub fn is_time_zero(&self) -> bool {

@@ -8,6 +8,7 @@
 //! them as Redis log lines, and [`ndjson`] writes them for other programs.
 
 mod calendar;
+mod classes;
 pub mod client_error;
 mod digest;
 mod fact;
@@ -47,6 +48,10 @@ id_type! {
 id_type! {
     /// The index of an event in its trace.
     FactId, "fact"
+}
+
+impl HostId {
+    pub(crate) const NONE: HostId = HostId(u32::MAX);
 }
 
 impl NodeId {

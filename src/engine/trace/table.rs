@@ -167,6 +167,10 @@ facts! { names, lang;
     Command { text, reply } => Headline Action,
         "receives {text}, replies {reply}", "收到命令 {text}，返回 {reply}"
         [reply = first_line(reply)];
+    Replied { reply } => Account Client,
+        "replies {reply}", "返回 {reply}" [reply = first_line(reply)];
+    CommandMissed { text } => Account Client,
+        "is not running, and does not receive {text}", "没有运行，收不到命令 {text}";
     Say { text } => Headline Action, "{text}", "{text}";
 
     // ---- start
@@ -502,6 +506,8 @@ facts! { names, lang;
     SlotMoveFailed { slots, why } => Headline Role,
         "aborts the move of slots {slots}: {why}", "放弃迁移槽 {slots}：{why}"
         [why = first_line(why)];
+    ImportCancelled { slots, why } => Account Role,
+        "gives up the import of slots {slots}: {why}", "不再导入槽 {slots}：{why}";
     SlotMoveLog { text, warning } => Notice Role,
         log_by (if *warning { LogLevel::Warning } else { LogLevel::Notice }, text.to_string()),
         "notes: {text}", "记录：{text}" [text = first_line(text)];
@@ -795,6 +801,11 @@ facts! { names, lang;
     Printed { text, routine: false } => Headline Client,
         "prints {text}", "打印 {text}" [text = first_line(text)];
     ToolStarted { line } => Headline Action, "runs redis-cli {line}", "运行 redis-cli {line}";
+    ToolSent => Account Client, "sends a command", "发出一条命令";
+    ToolMovedSlot { slot } => Account Client, "has moved slot {slot}", "已迁移槽 {slot}";
+    ToolRequestedMove { slots } => Account Client,
+        "asks for an atomic move of slots {slots}", "请求一次性迁移槽 {slots}";
+    ToolFailed { line, .. } => Account Client, "fails: {line}", "失败：{line}";
     ToolEnded { code } => Headline Client, "ends with exit code {code}", "结束，退出码 {code}";
     CommandRead { from, text } => Packet Client,
         "reads {text} from {from}", "从 {from} 读到 {text}" [text = first_line(text)];

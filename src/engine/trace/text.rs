@@ -3,6 +3,7 @@
 //!
 //! `log` combines the lines into a complete log file, with the lines that Redis prints around them.
 
+use super::client_error::write_error;
 use super::{CantFailover, DenyReason, Fact, HostId, LogLevel, NodeId};
 use crate::base::Address;
 use crate::base::{Lang, Localized, Release, localized, tr};
@@ -165,6 +166,22 @@ pub fn headline(fact: &Fact, names: &impl Names) -> String {
 /// Like [`headline`], in the given language.
 pub fn headline_in(fact: &Fact, names: &impl Names, lang: Lang) -> String {
     fact.localized(names, lang)
+}
+
+/// Like [`headline_in`], for a deployment without a cluster, whose writes have no slots.
+pub fn headline_without_slots(fact: &Fact, names: &impl Names, lang: Lang) -> String {
+    match fact {
+        Fact::WriteAccepted { by: HostId::NONE, .. } => tr!(lang, "accepts a write", "接受写入"),
+        Fact::WriteAccepted { .. } => tr!(lang, "can write", "写入成功"),
+        Fact::WriteRefused { by: HostId::NONE, error, .. } => {
+            tr!(lang, "refuses a write: {error}", "拒绝写入：{error}")
+        }
+        Fact::WriteRefused { error, .. } => {
+            let error = write_error(error, lang);
+            tr!(lang, "cannot write: {error}", "写入失败：{error}")
+        }
+        _ => headline_in(fact, names, lang),
+    }
 }
 
 /// redis: clusterSendFailoverAuthIfNeeded @7.0.15

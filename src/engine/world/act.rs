@@ -160,8 +160,12 @@ impl World {
     }
 
     fn run_command(&mut self, node: &str, words: &[String]) {
-        let Some(h) = self.running(node) else { return };
+        let Some(h) = self.host(node) else { return };
         let words: Vec<String> = words.iter().map(|w| self.fill_whole_placeholder(w)).collect();
+        if self.running(node).is_none() {
+            self.emit(h, FactId::NONE, Fact::CommandMissed { text: words.join(" ").into() });
+            return;
+        }
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         self.leave_blocked_connection(h);
         self.send_as_operator(h, &words);

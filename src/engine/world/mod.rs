@@ -75,7 +75,7 @@ use plan::Plan;
 use queue::Queue;
 
 /// Stands in for a host where there is none, such as for the operator or for a network fault.
-pub const NO_HOST: HostId = HostId(u32::MAX);
+pub const NO_HOST: HostId = HostId::NONE;
 
 /// The complete state of a simulated deployment at one point in its run.
 #[derive(Clone, Debug)]

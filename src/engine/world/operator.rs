@@ -126,6 +126,7 @@ impl World {
         let text: Vec<_> = words.iter().map(|word| String::from_utf8_lossy(word)).collect();
         let command = Fact::Command { text: text.join(" ").into(), reply: "".into() };
         let fact = self.emit(server, FactId::NONE, command);
+        self.emit(tool, fact, Fact::ToolSent);
         self.note_command(server, fact, &words);
         // Connection ids are reused, and the previous connection may have closed without a reply.
         self.operator.unanswered.retain(|earlier| earlier.conn != conn);
@@ -154,6 +155,7 @@ impl World {
             && reply.is_empty()
         {
             *reply = shown.clone();
+            self.emit(host, cause, Fact::Replied { reply: shown.clone() });
         }
         // `replies` is public, and may have been cleared.
         self.operator.replied_to.resize(self.replies.len(), FactId::NONE);

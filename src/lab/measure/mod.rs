@@ -1,6 +1,7 @@
 //! Measures one run of a scenario. `lab/metric/definitions.rs` says what each metric means.
 
 mod failovers;
+mod operations;
 mod protection;
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use engine::world::World;
 use engine::world::plan::Plan;
 pub use failovers::moments;
 use failovers::{FailoverCounts, add_cluster_failovers, add_sentinel_failovers};
+use operations::add_operation_metrics;
 pub(super) use protection::add_protection;
 
 /// Computes the metrics of a finished run.
@@ -48,6 +50,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     if w.formed_at.is_some() {
         let experience = Experience::of(w);
         add_request_metrics(&mut metrics, &experience);
+        add_operation_metrics(&mut metrics, outcome, &experience.operations);
         if overload(w).is_some() {
             add_count(&mut metrics, Metric::Overloaded, 1);
         }
@@ -149,10 +152,6 @@ fn add_service_metrics(
 }
 
 fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
-    // A reshard that fails early is not a quick one.
-    if let Some(tool) = experience.tool.as_ref().filter(|tool| tool.failure.is_none()) {
-        add_time(metrics, Metric::ReshardTime, tool.span.length(), tool.span.is_over);
-    }
     if experience.requests() > 0 {
         let share = experience.total.failed as f64 / experience.requests() as f64;
         metrics.insert(Metric::FailedShare.name(), Some(share));

@@ -629,8 +629,10 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Cluster,
         label: |_| tr!("length of the reshard", "迁移槽的用时"),
         meaning: localized(
-            "The longest run of `redis-cli --cluster` with reshard, rebalance or fix, unless it failed.",
-            "`redis-cli --cluster` 的 reshard、rebalance 或 fix 中最长一次的用时；失败的不算。",
+            "The longest reshard, rebalance or fix of redis-cli, or atomic migration by a command. \
+             Empty if any of them failed.",
+            "redis-cli 的 reshard、rebalance、fix，或用命令发起的原子迁移中，最长一次的用时；\
+             只要有一次失败就为空。",
         ),
     },
     Definition {
@@ -640,8 +642,8 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Cluster,
         label: |_| tr!("lower bound of the length of the reshard", "迁移槽用时的下界"),
         meaning: localized(
-            "A lower bound for `reshard_time`, if redis-cli was not done at the end.",
-            "试验结束时 redis-cli 仍未完成，则为 `reshard_time` 的下界。",
+            "A lower bound for `reshard_time`, if the work was not done at the end.",
+            "试验结束时迁移仍未完成，则为 `reshard_time` 的下界。",
         ),
     },
     Definition {
@@ -784,6 +786,29 @@ pub(super) const METRICS: &[Definition] = &[
         meaning: localized(
             "1 if a client dropped requests at its `in-flight` limit even before the first fault.",
             "第一个故障之前，客户端就因 `in-flight` 上限而放弃请求，则为 1。",
+        ),
+    },
+    Definition {
+        name: "n_slots_moved",
+        new: |_| Metric::SlotsMoved,
+        dependence: EndDependence::Count,
+        needs: Needs::Cluster,
+        label: |_| tr!("slots moved", "迁移的槽"),
+        meaning: localized(
+            "The number of slots that reshards and migrations moved, also if they failed later.",
+            "reshard 和迁移命令迁移的槽数，包括后来失败的命令已经迁移的槽。",
+        ),
+    },
+    Definition {
+        name: "command_failed",
+        new: |_| Metric::CommandFailed,
+        dependence: EndDependence::Flag,
+        needs: Needs::Nothing,
+        label: |_| tr!("trials in which an operator's command failed", "运维命令失败的试验"),
+        meaning: localized(
+            "1 if an operator's command failed, unless it reads or writes a key, or the scenario \
+             expects that.",
+            "有运维命令失败则为 1；读写键的命令和场景预期的失败不算。",
         ),
     },
     Definition {

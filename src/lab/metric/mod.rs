@@ -92,6 +92,8 @@ pub(crate) enum Metric {
     Unprotected,
     AnyUnprotected,
     Overloaded,
+    SlotsMoved,
+    CommandFailed,
     Recovered,
     NoRecovery,
     Stranded(String),
@@ -263,6 +265,7 @@ impl Metric {
                 | Metric::WritesAcked
                 | Metric::WritesKept
                 | Metric::PartialSyncs
+                | Metric::SlotsMoved
                 | Metric::Incidents(_)
                 | Metric::BusBytes
                 | Metric::BusMessages
@@ -333,6 +336,10 @@ impl Metric {
         matches!(self, Metric::AnyUnprotected | Metric::Overloaded)
     }
 
+    pub(crate) fn is_since_model_24(&self) -> bool {
+        matches!(self, Metric::SlotsMoved | Metric::CommandFailed)
+    }
+
     /// Returns whether only trials that [have the account](has_account) can have the metric.
     pub(crate) fn needs_account(&self) -> bool {
         self.is_service_time()
@@ -354,6 +361,7 @@ impl Metric {
             || self.is_since_model_20()
             || self.is_since_model_22()
             || self.is_since_model_23()
+            || self.is_since_model_24()
             || matches!(self, Metric::LostOf(_) | Metric::GapOf(_) | Metric::GapAtLeast(_))
             || [Metric::FirstWrite, Metric::of_phase(Phase::FirstWrite, true)].contains(self)
     }

@@ -5,7 +5,7 @@
 //! measured comes next, and then the grave harms that no sentence has named.
 
 use super::availability::IncidentAllowance;
-use super::phrases::{contrast, harms_of, overload, summary, unreadable_dump};
+use super::phrases::{contrast, failed_command, harms_of, overload, summary, unreadable_dump};
 use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
 use super::{blind_spots, study::Study};
 use crate::lab::metric::Metric;
@@ -70,7 +70,7 @@ pub(crate) struct Conclusion<'a> {
 impl<'a> Conclusion<'a> {
     pub fn of(study: &'a Study<'a>) -> Conclusion<'a> {
         let mut conclusion = Conclusion::of_harms(study);
-        if let Some(text) = overload(study) {
+        for text in failed_command(study).into_iter().chain(overload(study)) {
             let first = &mut conclusion.sentences[0];
             first.text = tr!("{text} {}", "{text}{}", first.text);
         }

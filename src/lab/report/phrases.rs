@@ -7,7 +7,7 @@ use super::statistic::Measure;
 use super::{blind_spots, study::Study, verdict::trials};
 use crate::lab::bounds::Value;
 use crate::lab::metric::Metric;
-use crate::support::report::grouped;
+use crate::support::report::{counted, grouped};
 use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::drills::StandardFault;
@@ -158,6 +158,36 @@ pub(super) fn overload(study: &Study<'_>) -> Option<String> {
         "即使没有故障，客户端也跟不上：请调大它的 `in-flight`，或调小 `rate`"
     );
     Some(scoped(study, *points.first()?, points.len() == study.points().len(), &text))
+}
+
+/// Says that an operator's command has failed, which makes a trial seem quick and harmless.
+pub(super) fn failed_command(study: &Study<'_>) -> Option<String> {
+    let count = |point: usize| study.count(point, &Metric::CommandFailed);
+    let points = study.points();
+    let point =
+        points.iter().copied().rev().max_by_key(|&it| count(it)).filter(|&it| count(it) > 0)?;
+    let some = grouped(count(point));
+    let all = trials(study.trials(point).len());
+    let slots = study.trials(point).iter().filter(|row| Metric::CommandFailed.is_in(&row.metrics));
+    let most_slots = slots.filter_map(|row| Metric::SlotsMoved.get(&row.metrics)).reduce(f64::max);
+    let mut text =
+        tr!("an operator's command failed in {some} of {all}", "{all}中有 {some} 次运维命令失败");
+    match most_slots.map(|slots| slots as u64) {
+        None => {}
+        Some(0) => text = tr!("{text}, and no slot moved", "{text}，没有迁移任何槽"),
+        Some(slots) => {
+            let slots = counted(slots, "slot", "个槽");
+            text = tr!("{text}, and at most {slots} moved", "{text}，最多迁移了 {slots}");
+        }
+    }
+    let mut sentence = scoped(study, point, false, &text);
+    let others = points.iter().filter(|&&other| other != point && count(other) > 0).count();
+    if others > 0 {
+        let others = counted(others, "other variant", "种取值");
+        sentence =
+            tr!("{sentence} One failed in {others}, too.", "{sentence}另有 {others}也有命令失败。");
+    }
+    Some(sentence)
 }
 
 /// Says that a server has rejected the dump of another release, if one has.

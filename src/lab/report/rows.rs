@@ -177,6 +177,7 @@ pub fn write_json_lines<T: Serialize>(
 /// fields go from the newest group of metrics to the oldest.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ColumnOrder {
+    is_since_model_24: bool,
     is_since_model_23: bool,
     is_since_model_22: bool,
     is_since_model_20: bool,
@@ -188,6 +189,7 @@ struct ColumnOrder {
 impl ColumnOrder {
     fn of(metric: &Metric) -> ColumnOrder {
         ColumnOrder {
+            is_since_model_24: metric.is_since_model_24(),
             is_since_model_23: metric.is_since_model_23(),
             is_since_model_22: metric.is_since_model_22(),
             is_since_model_20: metric.is_since_model_20(),

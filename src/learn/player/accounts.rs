@@ -1,14 +1,16 @@
 //! Keeps what the player has worked out about a run from one frame to the next.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
+use crate::analysis::account::operations::{Operations, OperationsReader};
 use crate::analysis::explain::obstacle::LostMaster;
 use engine::service::{Availability, RunningAvailability, Service};
+use engine::world::probe::conditions::Conditions;
 use engine::world::time_travel::Timeline;
 
 /// Belongs to one run. It must be replaced when an action changes that run.
@@ -21,9 +23,45 @@ pub struct Accounts {
     /// The world around the latest action.
     pub(super) around_action: Snapshots,
     pub(super) events: EventCache,
+    operations: ReaderCache<OperationsReader>,
+    conditions: ReaderCache<Arc<Conditions>>,
+}
+
+/// A reader of the trace that catches up whenever it is asked.
+#[derive(Debug, Default)]
+struct ReaderCache<T>(Mutex<T>);
+
+impl<T> ReaderCache<T> {
+    fn with<R>(&self, ask: impl FnOnce(&mut T) -> R) -> R {
+        ask(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl<T: Clone> Clone for ReaderCache<T> {
+    fn clone(&self) -> ReaderCache<T> {
+        ReaderCache(Mutex::new(self.with(|reader| reader.clone())))
+    }
 }
 
 impl Accounts {
+    /// Returns the operator's commands as they stand at the current time of the timeline.
+    pub(crate) fn operations(&self, timeline: &Timeline) -> Operations {
+        self.operations.with(|reader| {
+            reader.read(&timeline.world().trace.events, &timeline.world().names);
+            reader.at(timeline.now())
+        })
+    }
+
+    /// Returns the conditions of the nodes, also beyond the current time as far as they are known.
+    pub(crate) fn conditions(&self, timeline: &Timeline) -> Arc<Conditions> {
+        self.conditions.with(|conditions| {
+            if !conditions.has_read(timeline.record()) {
+                Arc::make_mut(conditions).read(timeline.record());
+            }
+            Arc::clone(conditions)
+        })
+    }
+
     /// Returns the totals at the current time of the timeline.
     pub fn totals(&self, timeline: &Timeline) -> Arc<Totals> {
         self.totals.present(timeline, &self.service)

@@ -393,8 +393,10 @@ impl Branch {
     pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
         let timeline = &mut self.timelines.ahead;
         let end = timeline.now() + limit;
-        while timeline.now() < end && needs_time(&mut advice, timeline) {
-            // A check reads all events since the command, so it waits for news.
+        while timeline.now() < end
+            && needs_time(&mut advice, WatchedRun { timeline, accounts: &self.accounts })
+        {
+            // Without news, a check would only find the same.
             run_until_news(timeline, end.min(timeline.now() + CHECK_PERIOD));
         }
         timeline.now()

@@ -1,6 +1,7 @@
 //! `redis-cli -c -p 7000` without a command: the console's prompt stands in for an interactive
 //! redis-cli.
 
+use super::coach::WatchedRun;
 use super::reshard_questions::ReshardQuestions;
 use super::stage::StageFrame;
 use super::text::seconds;
@@ -12,7 +13,6 @@ use engine::redis::tools::cli::{CommandLine, Invocation, Operation};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
-use engine::world::time_travel::Timeline;
 
 /// The redis-cli that the prompt stands for.
 #[derive(Clone, Debug, Default)]
@@ -101,26 +101,25 @@ impl PromptConnection {
     }
 
     /// Removes the user's replies from the stage, until the next command.
-    pub fn clear(&mut self, timeline: &Timeline) {
-        self.cleared = latest_typed_at(timeline);
+    pub fn clear(&mut self, run: WatchedRun<'_>) {
+        self.cleared = latest_typed_at(run);
     }
 
-    pub fn hide_cleared(&self, timeline: &Timeline, stage: &mut StageFrame) {
-        if self.cleared.is_some() && self.cleared == latest_typed_at(timeline) {
+    pub fn hide_cleared(&self, run: WatchedRun<'_>, stage: &mut StageFrame) {
+        if self.cleared.is_some() && self.cleared == latest_typed_at(run) {
             stage.transcript.clear();
         }
     }
 
     /// Returns the node to which its latest command was redirected, once. redis-cli stays there.
-    pub fn take_redirection(&mut self, timeline: &Timeline) -> Option<usize> {
+    pub fn take_redirection(&mut self, run: WatchedRun<'_>) -> Option<usize> {
         let sent_at = self.sent_at?;
-        let sent =
-            exchanges(timeline, Lang::En).into_iter().find(|it| it.by_user && it.at > sent_at)?;
+        let sent = exchanges(run, Lang::En).into_iter().find(|it| it.by_user && it.at > sent_at)?;
         if sent.status == CommandStatus::Pending {
             return None;
         }
         self.sent_at = None;
-        Some(timeline.world().host_at(sent.redirects.last()?.to)?.index())
+        Some(run.timeline.world().host_at(sent.redirects.last()?.to)?.index())
     }
 }
 
@@ -144,8 +143,8 @@ pub(super) fn addressee(action: &Action, plan: &Plan) -> Option<usize> {
 }
 
 /// Returns the time of the latest command, unless that is a step of the scenario.
-fn latest_typed_at(timeline: &Timeline) -> Option<SimTime> {
-    let latest = exchanges(timeline, Lang::En).pop()?;
+fn latest_typed_at(run: WatchedRun<'_>) -> Option<SimTime> {
+    let latest = exchanges(run, Lang::En).pop()?;
     latest.by_user.then_some(latest.at)
 }
 

@@ -12,7 +12,7 @@
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `coach` has the challenges of the sandboxes, and finds out what would have helped in a run.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
-//! - `landmarks` are the events that matter most, and `moments` the times that Enter goes to.
+//! - `moments` are the times that Enter goes to.
 //! - `outline` says how a scenario has been changed, `narration` shows its lines and questions, and
 //!   `run_bar` the whole run.
 //! - `path` leads through a lesson, stop by stop, and `saving` turns a run into a scenario.
@@ -30,7 +30,6 @@ pub(crate) mod comparison;
 pub(crate) mod connection;
 pub(crate) mod failovers;
 pub(crate) mod ink;
-pub(crate) mod landmarks;
 mod last_action;
 mod moments;
 mod narration;

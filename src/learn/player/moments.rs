@@ -1,6 +1,5 @@
 //! The moments that matter in a run, between which Enter moves.
 
-use super::landmarks::is_turning_point;
 use super::{outline::Outline, stage::RunMoment};
 use crate::scenario::console::steps;
 use engine::base::{Dur, SimTime};
@@ -61,7 +60,7 @@ impl RunMoment<'_> {
             }
         }
         let record = self.timeline.record().iter();
-        times.extend(record.filter(|event| is_turning_point(&event.fact)).map(|event| event.at));
+        times.extend(record.filter(|event| event.fact.is_turning_point()).map(|event| event.at));
         for failover in &self.lanes.failovers {
             let milestones = failover.milestones;
             let turns = [milestones.suspected, milestones.failed, milestones.promoted];

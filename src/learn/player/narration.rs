@@ -1,12 +1,10 @@
 //! The scenario's own words: its narration and its questions.
 
-use super::landmarks::is_landmark;
 use super::stage::{Guide, RunMoment, Scene, Span};
 use super::{ink::Ink, outline::Outline};
 use crate::scenario::lesson::text::reading_time;
 use engine::base::{Dur, SimTime, tr};
 use engine::service::Availability;
-use engine::trace::{Fact, sentinel::Kind};
 use engine::world::plan::Action;
 
 /// A line often announces what its own step does, so it outlasts the changes of this time.
@@ -35,7 +33,8 @@ impl<'a> RunMoment<'a> {
         let events = self.timeline.world().trace.events.iter().rev();
         let mut later = events.take_while(|event| event.at > time);
         let (_, availability) = self.accounts.service(self.timeline);
-        later.any(|event| is_change(&event.fact)) || last_change(&availability) > Some(time)
+        later.any(|event| event.fact.is_landmark() || event.fact.is_suspicion())
+            || last_change(&availability) > Some(time)
     }
 
     /// Returns the question that the run has paused at, with its choices or with its answer.
@@ -64,14 +63,6 @@ impl<'a> RunMoment<'a> {
             Some(sentences) if eyes.is_none() => Guide { sentences, is_introduction: false },
             _ => scene.guide(self.narration(outline), eyes),
         }
-    }
-}
-
-fn is_change(fact: &Fact) -> bool {
-    match fact {
-        Fact::Pfail { .. } => true,
-        Fact::Sentinel(told) if told.event == Kind::Sdown => true,
-        _ => is_landmark(fact),
     }
 }
 

@@ -137,7 +137,7 @@ impl Prompt<'_> {
             return Ok(LineOutcome::Coach(line.into()));
         }
         if line == "clear" {
-            self.connection.clear(self.branches.current().current_timeline());
+            self.connection.clear(self.branches.current().watched_run());
             return Ok(LineOutcome::Nothing);
         }
         if let Some(files) = files::list(line, self.world(), self.lang) {

@@ -2,10 +2,10 @@
 
 pub use crate::scenario::console::time::{parse_time, seconds};
 pub(crate) use crate::support::report::wrap::padded;
-use engine::base::{Lang, localized, tr};
-use engine::trace::client_error::write_error;
-use engine::trace::{Event, Fact, HostId, text::headline_in};
-use engine::world::{NO_HOST, time_travel::Timeline};
+use engine::base::Lang;
+use engine::trace::Event;
+use engine::trace::text::{headline_in, headline_without_slots};
+use engine::world::time_travel::Timeline;
 
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
 pub fn speed((simulated, real): (u64, u64)) -> String {
@@ -23,22 +23,9 @@ pub fn speed((simulated, real): (u64, u64)) -> String {
 /// Describes an event of this run. Outside a cluster, writes are described without their slots.
 pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String {
     if timeline.world().is_cluster() {
-        return headline_in(&event.fact, timeline.names(), lang);
-    }
-    let is_server = |by: &HostId| *by == NO_HOST;
-    match &event.fact {
-        Fact::WriteAccepted { by, .. } if is_server(by) => {
-            localized("accepts a write", "接受写入").get(lang).into()
-        }
-        Fact::WriteAccepted { .. } => localized("can write", "写入成功").get(lang).into(),
-        Fact::WriteRefused { by, error, .. } if is_server(by) => {
-            tr!(lang, "refuses a write: {error}", "拒绝写入：{error}")
-        }
-        Fact::WriteRefused { error, .. } => {
-            let error = write_error(error, lang);
-            tr!(lang, "cannot write: {error}", "写入失败：{error}")
-        }
-        _ => headline_in(&event.fact, timeline.names(), lang),
+        headline_in(&event.fact, timeline.names(), lang)
+    } else {
+        headline_without_slots(&event.fact, timeline.names(), lang)
     }
 }
 

@@ -3,15 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::pending::{CommandBlocker, blocker};
 use super::typed_commands::TypedCommands;
+use super::{accounts::Accounts, coach::WatchedRun};
+use crate::analysis::account::operations::{
+    Failure, Operation, OperationKind, Operations, Progress,
+};
 use crate::scenario::console::{shell, steps};
 use engine::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use engine::params::{ignored_in_command, without_effect};
-use engine::redis::Addr;
 use engine::redis::tools::cli::{Admin, Redirect, connect_error};
 use engine::resp::Value;
-use engine::trace::{Event, Fact, FactId, HostId};
+use engine::trace::{FactId, HostId};
+use engine::world::probe::blocker::CommandBlocker;
 use engine::world::{World, files, plan::Action, time_travel::Timeline};
 
 /// redis-cli prints how long a reply took if it was at least this long.
@@ -55,7 +58,8 @@ pub(crate) enum CommandStatus {
 /// but the user's are included.
 ///
 /// The cost grows with the number of commands, not with the length of the trace.
-pub(crate) fn exchanges(timeline: &Timeline, lang: Lang) -> Vec<CommandExchange> {
+pub(crate) fn exchanges(run: WatchedRun<'_>, lang: Lang) -> Vec<CommandExchange> {
+    let WatchedRun { timeline, accounts } = run;
     let world = timeline.world();
     if world.formed_at.is_none() {
         return Vec::new();
@@ -64,7 +68,8 @@ pub(crate) fn exchanges(timeline: &Timeline, lang: Lang) -> Vec<CommandExchange>
     let is_due = |at| at <= world.now() && world.next_time() != Some(at);
     let mut steps: Vec<_> = world.step_times().filter(|(at, _)| is_due(*at)).collect();
     steps.sort_by_key(|(at, _)| *at);
-    let mut reader = ExchangeReader::new(world, lang);
+    let operations = accounts.operations(timeline);
+    let mut reader = ExchangeReader::new(world, &operations, lang);
     let mut out = Vec::new();
     for (at, step) in steps {
         let action = &step.action;
@@ -87,12 +92,13 @@ pub(crate) fn exchanges(timeline: &Timeline, lang: Lang) -> Vec<CommandExchange>
 /// Returns the console transcript up to the current time. The flag marks lines that the user typed.
 pub fn transcript(
     timeline: &Timeline,
+    accounts: &Accounts,
     typed: &TypedCommands,
     lang: Lang,
 ) -> Vec<(SimTime, bool, String)> {
     let mut out = Vec::new();
-    for exchange in typed.exchanges(timeline, lang).into_iter().filter(|exchange| exchange.by_user)
-    {
+    let all = typed.exchanges(WatchedRun { timeline, accounts }, lang);
+    for exchange in all.into_iter().filter(|exchange| exchange.by_user) {
         out.push((exchange.at, true, exchange.command));
         let reply = exchange.reply.iter().map(|line| line.to_string());
         out.extend(reply.chain(exchange.notes).map(|line| (exchange.at, false, line)));
@@ -123,14 +129,15 @@ struct ExchangeReader<'a> {
     lang: Lang,
     /// The first reply to each command, with the time at which it arrived.
     answers: BTreeMap<FactId, (SimTime, &'a Value)>,
-    /// The events that belong to earlier steps.
+    operations: &'a Operations,
+    /// The indices of the operations that belong to earlier steps.
     claimed: BTreeSet<usize>,
     /// The nodes whose machines have lost power.
     powered_off: BTreeSet<&'a str>,
 }
 
 impl<'a> ExchangeReader<'a> {
-    fn new(world: &'a World, lang: Lang) -> ExchangeReader<'a> {
+    fn new(world: &'a World, operations: &'a Operations, lang: Lang) -> ExchangeReader<'a> {
         let mut answers = BTreeMap::new();
         for (command, at, value) in world.replies_by_command() {
             answers.entry(command).or_insert((at, value));
@@ -139,6 +146,7 @@ impl<'a> ExchangeReader<'a> {
             world,
             lang,
             answers,
+            operations,
             claimed: BTreeSet::new(),
             powered_off: BTreeSet::new(),
         }
@@ -160,19 +168,14 @@ impl<'a> ExchangeReader<'a> {
     }
 
     fn exchange(&mut self, at: SimTime, action: &Action, by_user: bool) -> CommandExchange {
-        let (host, tool) = if matches!(action, Action::RedisCli { .. }) {
-            let started = self.claim(at, |e| matches!(e.fact, Fact::ToolStarted { .. }));
-            let host = started.map(|(_, event)| event.host);
-            (host, host.and_then(|host| self.world.tool(host)))
-        } else {
-            (action.node().and_then(|node| self.world.host(node)), None)
-        };
-        let CommandOutput { status, reply, mut notes } = match (action, host, tool) {
-            (Action::Command { node, .. }, Some(host), _) => self.read_command(at, node, host),
-            (Action::Copy { from, to }, ..) => self.read_copy(at, from, to),
-            (Action::Remove { file }, ..) => self.read_copy(at, file, ""),
-            (.., Some(tool)) => self.read_redis_cli(tool),
-            _ => CommandOutput::printed(CommandStatus::Done, Vec::new()),
+        let node = action.node().and_then(|node| self.world.host(node));
+        let operation = self.claim(at, action, node);
+        let tool = operation.and_then(|operation| self.world.tool(operation.host));
+        let host = if tool.is_some() { operation.map(|operation| operation.host) } else { node };
+        let CommandOutput { status, reply, mut notes } = match (operation, tool) {
+            (Some(operation), Some(tool)) => self.redis_cli_output(operation, tool),
+            (Some(operation), None) => self.output(operation),
+            (None, _) => CommandOutput::printed(CommandStatus::Done, Vec::new()),
         };
         if by_user && matches!(status, CommandStatus::Failed | CommandStatus::Refused) {
             let output = reply.last().map_or("", |line| line);
@@ -195,28 +198,55 @@ impl<'a> ExchangeReader<'a> {
         }
     }
 
-    /// Returns the first matching event at time `at` that no earlier step has claimed.
-    fn claim(&mut self, at: SimTime, is: impl Fn(&Event) -> bool) -> Option<(FactId, &'a Event)> {
-        let events = &self.world.trace.events;
-        let first = events.partition_point(|e| e.at < at);
-        let mut of_moment = (first..events.len()).take_while(|&i| events[i].at == at);
-        let found = of_moment.find(|i| is(&events[*i]) && !self.claimed.contains(i))?;
+    /// Returns the operation that a step has begun, unless an earlier step has claimed it.
+    fn claim(
+        &mut self,
+        at: SimTime,
+        action: &Action,
+        node: Option<HostId>,
+    ) -> Option<&'a Operation> {
+        let is_of_step = |operation: &Operation| match (action, &operation.kind) {
+            (Action::Command { .. }, OperationKind::Command) => Some(operation.host) == node,
+            (Action::RedisCli { .. }, OperationKind::RedisCli)
+            | (Action::Copy { .. }, OperationKind::Copy { .. })
+            | (Action::Remove { .. }, OperationKind::Remove) => true,
+            _ => false,
+        };
+        let all = &self.operations.all;
+        let first = all.len() - self.operations.since(at).len();
+        let mut of_moment = (first..all.len()).take_while(|&i| all[i].span.from == at);
+        let found = of_moment.find(|i| is_of_step(&all[*i]) && !self.claimed.contains(i))?;
         self.claimed.insert(found);
-        Some((FactId::new(found), &events[found]))
+        Some(&all[found])
     }
 
-    fn read_command(&mut self, at: SimTime, node: &str, host: HostId) -> CommandOutput {
-        let is_command = |e: &Event| e.host == host && matches!(e.fact, Fact::Command { .. });
-        let Some((command, _)) = self.claim(at, is_command) else {
-            return self.refusal(node, host);
+    fn output(&self, operation: &Operation) -> CommandOutput {
+        let to = match &operation.kind {
+            OperationKind::Command => return self.command_output(operation),
+            OperationKind::Copy { to } => to,
+            OperationKind::Remove | OperationKind::RedisCli => "",
         };
-        if let Some(&(arrived, value)) = self.answers.get(&command) {
+        if operation.failure() == Some(&Failure::NoSuchFile) {
+            let error = files::not_found(&operation.line, to);
+            CommandOutput::printed(CommandStatus::Failed, vec![error.into()])
+        } else {
+            CommandOutput::printed(CommandStatus::Done, Vec::new())
+        }
+    }
+
+    /// A console shows the reply, whatever comes of the work that follows it.
+    fn command_output(&self, operation: &Operation) -> CommandOutput {
+        let node = self.world.names.host_name(operation.host);
+        let Some(request) = operation.requests.last() else {
+            return self.refusal(node, operation.host);
+        };
+        if let Some(&(arrived, value)) = self.answers.get(&request.event) {
             let status = if value.is_error() { CommandStatus::Failed } else { CommandStatus::Done };
-            CommandOutput::printed(status, reply_lines(value, arrived.since(at)))
-        } else if self.world.awaits_reply(command) {
-            let note = match CommandBlocker::at(self.world, host) {
-                CommandBlocker::Silent(_) => self.waits_for_silent(node),
-                CommandBlocker::Working(_) => NO_ANSWER.get(self.lang).into(),
+            CommandOutput::printed(status, reply_lines(value, arrived.since(request.at)))
+        } else if operation.is_running() {
+            let note = match self.world.command_blocker(operation.host) {
+                Some(CommandBlocker::Silent(_)) => self.waits_for_silent(node),
+                _ => NO_ANSWER.get(self.lang).into(),
             };
             CommandOutput::unanswered(CommandStatus::Pending, note)
         } else {
@@ -240,11 +270,11 @@ impl<'a> ExchangeReader<'a> {
         CommandOutput::printed(CommandStatus::Refused, Vec::from_iter(error))
     }
 
-    fn read_redis_cli(&self, tool: &Admin) -> CommandOutput {
+    fn redis_cli_output(&self, operation: &Operation, tool: &Admin) -> CommandOutput {
         let mut notes = Vec::new();
         for hop in tool.redirects() {
-            let from = self.name_of(hop.from);
-            let to = self.name_of(hop.to);
+            let from = self.world.name_at(hop.from);
+            let to = self.world.name_at(hop.to);
             let error = &hop.error;
             notes.push(tr!(
                 self.lang,
@@ -252,19 +282,20 @@ impl<'a> ExchangeReader<'a> {
                 "（{from} 返回 {error}，于是 redis-cli 转向 {to}）"
             ));
         }
-        let is_error = tool.output().last().is_some_and(|line| line.starts_with("(error) "));
-        let status = match tool.exit_code() {
-            None if tool.is_listening() => CommandStatus::Done,
-            None => CommandStatus::Pending,
-            Some(0) if !is_error => CommandStatus::Done,
-            Some(_) if tool.was_refused() => CommandStatus::Refused,
-            Some(_) => CommandStatus::Failed,
+        let status = match (&operation.progress, operation.exit) {
+            (_, None) if !tool.is_listening() => CommandStatus::Pending,
+            _ if tool.was_refused() => CommandStatus::Refused,
+            (Progress::Failed(Failure::Error(_) | Failure::Unconfirmed(_)), _) => {
+                CommandStatus::Failed
+            }
+            (_, Some(exit)) if exit.code != 0 => CommandStatus::Failed,
+            _ => CommandStatus::Done,
         };
         if status == CommandStatus::Pending {
-            notes.push(match blocker(self.world, tool) {
-                Some(CommandBlocker::Silent(at)) => self.waits_for_silent(&self.name_of(at)),
+            notes.push(match self.world.command_blocker(operation.host) {
+                Some(CommandBlocker::Silent(at)) => self.waits_for_silent(&self.world.name_at(at)),
                 Some(CommandBlocker::Working(at)) => {
-                    let node = self.name_of(at);
+                    let node = self.world.name_at(at);
                     tr!(self.lang, "(waiting for {node})", "（正在等待 {node}）")
                 }
                 None => STILL_RUNS.get(self.lang).into(),
@@ -279,21 +310,6 @@ impl<'a> ExchangeReader<'a> {
             "(waiting for {node}, which does not respond)",
             "（正在等待 {node}，它没有响应）"
         )
-    }
-
-    fn read_copy(&mut self, at: SimTime, from: &str, to: &str) -> CommandOutput {
-        let copied = self.claim(at, |e| matches!(e.fact, Fact::FileCopied { .. }));
-        if copied.is_some_and(|(_, e)| matches!(e.fact, Fact::FileCopied { found: false, .. })) {
-            CommandOutput::printed(CommandStatus::Failed, vec![files::not_found(from, to).into()])
-        } else {
-            CommandOutput::printed(CommandStatus::Done, Vec::new())
-        }
-    }
-
-    /// Returns the name of the node at an address, or the address if there is none.
-    fn name_of(&self, addr: Addr) -> String {
-        let host = self.world.host_at(addr);
-        host.map_or_else(|| addr.to_string(), |host| self.world.names.host_name(host).to_string())
     }
 }
 
@@ -347,13 +363,13 @@ mod tests {
         do.remove = ['/backup/none']
     "#;
 
-    fn summary(timeline: &Timeline) -> Vec<String> {
+    fn summary(timeline: &Timeline, accounts: &Accounts) -> Vec<String> {
         let line = |e: CommandExchange| {
             let who = if e.by_user { "user" } else { "step" };
             let reply = e.reply.first().map_or("", |line| line);
             format!("{who} {:?} {}: {reply}", e.status, e.command)
         };
-        exchanges(timeline, Lang::En).into_iter().map(line).collect()
+        exchanges(WatchedRun { timeline, accounts }, Lang::En).into_iter().map(line).collect()
     }
 
     #[test]
@@ -365,7 +381,8 @@ mod tests {
         let formed = timeline.now();
         timeline.seek(formed + Dur::secs(7));
         timeline.act(Action::Kill { node: "n1".into() });
-        let all = summary(&timeline);
+        let accounts = Accounts::default();
+        let all = summary(&timeline, &accounts);
         assert_eq!(
             all,
             [
@@ -380,9 +397,9 @@ mod tests {
             ]
         );
         timeline.seek(formed + Dur::secs(3));
-        let earlier = summary(&timeline);
+        let earlier = summary(&timeline, &accounts);
         assert_eq!((earlier.len(), earlier[2].as_str()), (4, "step Pending n1> BLPOP list 2: "));
         timeline.seek(formed + Dur::secs(8));
-        assert_eq!(summary(&timeline), all);
+        assert_eq!(summary(&timeline, &accounts), all);
     }
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::coach::WatchedRun;
 use super::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::scenario::console::{pipeline::Pipeline, shell_line::ShellLine, steps};
 use engine::base::{Lang, SimTime, tr};
-use engine::world::{plan::Action, time_travel::Timeline};
+use engine::world::plan::Action;
 
 /// The line of a Redis command.
 #[derive(Clone)]
@@ -86,8 +87,8 @@ impl TypedCommands {
     }
 
     /// Returns the [`exchanges`] as the console shows them.
-    pub(crate) fn exchanges(&self, timeline: &Timeline, lang: Lang) -> Vec<CommandExchange> {
-        let mut all = exchanges(timeline, lang);
+    pub(crate) fn exchanges(&self, run: WatchedRun<'_>, lang: Lang) -> Vec<CommandExchange> {
+        let mut all = exchanges(run, lang);
         for exchange in all.iter_mut().filter(|exchange| exchange.by_user) {
             if let Some(typed) = self.0.get(&exchange.at) {
                 typed.rewrite(exchange, lang);

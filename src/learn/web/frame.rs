@@ -119,7 +119,7 @@ impl Session {
         };
         let mut stage = scene.stage(&cue);
         self.coach.hide_unneeded_zones(&mut stage);
-        self.connection.hide_cleared(branch.current_timeline(), &mut stage);
+        self.connection.hide_cleared(branch.watched_run(), &mut stage);
         let has_trouble = card.is_none() && scene.has_trouble();
         let is_question = card.is_none() && branch.moment(lang).question(&self.outline).is_some();
         PageFrame {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::learn::player::adviser::{self, AdviceQuestion};
+use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::learn::player::prompt::{
     LOCKED, LineOutcome, ProgramWord, Prompt, cleaned, prompt_node,
@@ -99,7 +100,8 @@ impl Session {
         let lang = self.lang;
         self.branch_mut().seek(t);
         let branch = self.branch();
-        let lines = transcript(branch.current_timeline(), &branch.typed, lang).into_iter();
+        let lines = transcript(branch.current_timeline(), branch.accounts(), &branch.typed, lang)
+            .into_iter();
         lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
     }
 
@@ -121,7 +123,7 @@ impl Session {
 
     /// Brings the advice up to the time of the last seek.
     pub(super) fn follow_advice(&mut self) {
-        adviser::follow(&mut self.consultation, self.branches.current().current_timeline());
+        adviser::follow(&mut self.consultation, self.branches.current().watched_run());
     }
 
     /// Applies the actions that have an effect, and runs until they have finished.
@@ -145,7 +147,9 @@ impl Session {
         let done = branch.finish_command(limit, consultation);
         let done = branch.relative(done);
         self.end = self.end.max(Dur(done as u64));
-        let redirected_to = self.connection.take_redirection(self.branches.current().timeline());
+        let branch = self.branches.current();
+        let run = WatchedRun { timeline: branch.timeline(), accounts: branch.accounts() };
+        let redirected_to = self.connection.take_redirection(run);
         let note = checked.needless.join(" ");
         Ok(json!({"info": self.info(), "done": done, "select": redirected_to, "note": note}))
     }

@@ -166,6 +166,8 @@ pub struct Analysis {
     pub verdict: LogVerdict,
     /// The lines that report trouble, by kind.
     pub warnings: Vec<LogWarning>,
+    /// In the order of their starts.
+    pub restarts: Vec<process::LoggedRestart>,
     /// Number of processes that wrote the logs.
     pub logs: usize,
     /// The times of the first and the last line that were read.
@@ -248,8 +250,22 @@ impl MergedLogs {
         let findings = shared_ids::find(&trace);
         let notes = notes.iter().map(Bilingual::to_string).collect();
         let all = Ingested { trace, names, plan, zero, notes, findings };
+        let mut restarts = Vec::from_iter(processes.iter().flat_map(|it| &it.restarts).copied());
+        restarts.retain(|it| {
+            span.is_some_and(|span| span.first <= it.stopped && it.started <= span.last)
+        });
+        restarts.sort_by_key(|restart| restart.started);
         let span = span.map(|span| (span.first, span.last));
-        Analysis { all, incidents, periods, verdict, warnings, logs: processes.len(), span }
+        Analysis {
+            all,
+            incidents,
+            periods,
+            verdict,
+            warnings,
+            restarts,
+            logs: processes.len(),
+            span,
+        }
     }
 }
 

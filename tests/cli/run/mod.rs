@@ -32,6 +32,7 @@ transcripts![
     no_successor,
     not_formed,
     one_address,
+    operations,
     outage_reports,
     replication_reports,
     routine_mistakes,

@@ -204,7 +204,7 @@ fn transcript_of(saved: &Path) -> String {
         run.act(step.action);
     }
     run.seek(run.now() + Dur::secs(1));
-    transcript(&run, &Default::default(), Lang::En)
+    transcript(&run, &Default::default(), &Default::default(), Lang::En)
         .into_iter()
         .map(|(.., line)| line + "\n")
         .collect()

@@ -87,7 +87,7 @@ const FACTS_INTRODUCTION: &str = "\
 
 Everything that can happen in a run. Each event has a time, a host and the event that caused it. \
 A trace keeps
-events up to its level: headline, notice, debug or packet. \"Self\" is the host of the event. The \
+events up to its level: headline, notice, debug or packet, and always those of the level account. \"Self\" is the host of the event. The \
 fields are
 explained with the [outputs](outputs.md#fields-of-facts).
 ";

@@ -1,5 +1,6 @@
 //! The faults, repairs, commands and takeovers of a run in one line each, for `run` and `serve`.
 
+mod commands;
 mod links;
 mod targets;
 
@@ -7,8 +8,9 @@ use std::mem::discriminant;
 
 use super::Rank;
 use super::routines::origin;
-use crate::analysis::explain::causes::shorten_command;
+use crate::analysis::account::operations::Operations;
 use crate::analysis::explain::recap::{KeyMoment, Recap};
+use commands::command_lines;
 use engine::base::{Dur, Id as _, Lang, SimTime, tr};
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, Fact, HostId};
@@ -19,8 +21,6 @@ use engine::world::probe::stances::Role;
 use links::describe_links;
 use targets::target_names;
 
-/// Longer replies are left to `-v`.
-const MAX_REPLY_BYTES: usize = 20;
 /// If a process needs longer to exit, the SIGTERM has its own line.
 const PROMPT_EXIT: Dur = Dur::secs(1);
 
@@ -82,7 +82,7 @@ pub(super) fn operations(w: &World, events: &[Event]) -> Vec<Operation> {
     let mut all = describe_node_events(w, slow_shutdowns(w, events));
     all.extend(fault_operations(w, events));
     all.extend(delay_operations(w));
-    all.extend(commands(w, events));
+    all.extend(command_lines(w, &Operations::of(w)));
     all.sort_by_key(|operation| operation.at);
     all
 }
@@ -248,53 +248,4 @@ fn delay_operations(w: &World) -> Vec<Operation> {
         operations.push(Operation { at, text, nodes: Vec::new(), rank });
     }
     operations
-}
-
-/// Describes what the operator types, and how redis-cli ends.
-fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
-    let mut commands = Vec::new();
-    let mut tools = Vec::new();
-    for &Event { at, host: node, ref fact, .. } in events {
-        if let Fact::Command { text, reply } = fact {
-            let kind = NodeEventKind::Other(describe_command(w, text, reply));
-            commands.push(NodeEvent { at, node, kind, rank: Rank::Command });
-        } else if let Some(text) = describe_tool(w, fact) {
-            tools.push(Operation { at, text, nodes: Vec::new(), rank: Rank::Command });
-        }
-    }
-    [describe_node_events(w, commands), tools].concat()
-}
-
-fn describe_tool(w: &World, fact: &Fact) -> Option<String> {
-    Some(match fact {
-        Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
-        Fact::ToolEnded { code } => {
-            tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
-        }
-        Fact::FileCopied { .. } => {
-            let copies = headline_in(fact, &w.names, Lang::current());
-            tr!("the operator {copies}", "运维人员 {copies}")
-        }
-        _ => return None,
-    })
-}
-
-fn describe_command(w: &World, command: &str, reply: &str) -> String {
-    let command = shorten_command(w, command);
-    match short_reply(reply) {
-        Some(reply) => {
-            tr!("answers `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
-        }
-        None => tr!("receives `{command}`", "收到 `{command}`"),
-    }
-}
-
-/// Returns a short reply or the code of an error. A plain OK is not worth mentioning.
-fn short_reply(reply: &str) -> Option<&str> {
-    let reply = reply.trim();
-    if let Some(error) = reply.strip_prefix("(error) ") {
-        return error.split(' ').next();
-    }
-    let is_short = (1..=MAX_REPLY_BYTES).contains(&reply.len()) && !reply.contains('\n');
-    (is_short && reply != "OK").then_some(reply)
 }

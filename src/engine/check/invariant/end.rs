@@ -6,6 +6,7 @@ use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
 use crate::check::ledger::{Cause, ledger};
 use crate::check::nodes::running_nodes;
+use crate::check::recovery::time_since_slot_moved;
 use crate::check::violation::{self, SkipReason};
 use crate::redis::bus::{Bus, failover::is_too_old};
 use crate::redis::data::keyspace::Databases;
@@ -31,7 +32,13 @@ impl Monitor {
         let timeout =
             running_nodes(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
         let is_too_soon = w.now().since(self.faults.last) < Dur::ms(2 * timeout) + SETTLING_MARGIN;
-        if is_too_soon || running_nodes(w).any(|(host, _)| is_changing_masters(w, host)) {
+        // In the middle of a reshard, the nodes always disagree about the latest slot.
+        let is_resharding = w.tools().any(|tool| !tool.is_done())
+            && time_since_slot_moved(w, SETTLING_MARGIN).is_some();
+        if is_too_soon
+            || is_resharding
+            || running_nodes(w).any(|(host, _)| is_changing_masters(w, host))
+        {
             return Err(SkipReason::TooSoon);
         }
         Ok(())

@@ -15,7 +15,7 @@ use crate::params::Declared;
 use crate::redis::rules::election_retry_ms;
 use crate::redis::server::Server;
 use crate::service::Service;
-use crate::trace::HostId;
+use crate::trace::{Fact, HostId};
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, host::Power};
 
@@ -47,7 +47,8 @@ pub enum RunLength {
     /// At the end of its script.
     #[default]
     Fixed,
-    /// Once its script is over and the deployment has recovered, or at the [`time_limit`].
+    /// Once its script is over and the deployment has recovered, or at the [`time_limit`], which
+    /// begins again whenever a slot has moved.
     UntilRecovered,
 }
 
@@ -149,13 +150,28 @@ impl Ending {
             return true;
         }
         let last_step = if w.routines.all.is_empty() { self.script_over } else { self.end };
-        let limit = *self.limit.get_or_insert((last_step + self.patience).min(MAX_RUN_TIME));
+        let mut limit = *self.limit.get_or_insert((last_step + self.patience).min(MAX_RUN_TIME));
+        if self.end >= limit
+            && let Some(idle) = time_since_slot_moved(w, self.patience)
+        {
+            limit = (self.end + self.patience.saturating_sub(idle)).min(MAX_RUN_TIME);
+            self.limit = Some(limit);
+        }
         if self.end >= limit || is_at_end(w) {
             return false;
         }
         self.end = (self.end + POLL).min(limit);
         true
     }
+}
+
+/// Returns how long ago a migration has last moved a slot, if that is less than `within`.
+pub(super) fn time_since_slot_moved(w: &World, within: Dur) -> Option<Dur> {
+    let events = w.trace.events.iter().rev();
+    let mut recent = events.take_while(|event| w.now().since(event.at) < within);
+    let is_move =
+        |fact: &Fact| matches!(fact, Fact::ToolMovedSlot { .. } | Fact::SlotMoveTaken { .. });
+    recent.find(|event| is_move(&event.fact)).map(|event| w.now().since(event.at))
 }
 
 /// Returns whether a run that waits for recovery can end.

@@ -4,8 +4,10 @@
 //! [`sentinels`] show what each process knows, and [`tap`] the latest messages.
 
 pub mod beliefs;
+pub mod blocker;
 mod cluster_view;
 pub mod command_writes;
+pub mod conditions;
 mod connectivity;
 pub mod health;
 pub mod lanes;

@@ -140,6 +140,11 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
         let addr = fields.split(' ').next()?.into();
         return fields.contains(" flags=S").then_some(Fact::ReplicaOverfull { addr });
     }
+    if line.role == MASTER_ROLE
+        && let Some(fact) = failed_move(line.text)
+    {
+        return Some(fact);
+    }
     let takes_slots = line.text.ends_with("This node is now the owner of the slots")
         || line.text.contains(" is ready to takeover slots: ");
     if !takes_slots || line.role != MASTER_ROLE {
@@ -148,6 +153,23 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
     let (_, rest) = line.text.split_once("slots: ")?;
     let slots = rest.split('}').next()?;
     Some(Fact::SlotMoveTaken { slots: slots.into(), from: NodeId::NONE })
+}
+
+/// Reads the line with which Redis or Valkey ends a migration that has failed.
+fn failed_move(text: &str) -> Option<Fact> {
+    if let Some((task, rest)) = text.split_once(" failed: slots=") {
+        let (slots, why) = rest.split_once(", err=")?;
+        return Some(if task.starts_with("Import") && why.starts_with("Cancelled") {
+            Fact::ImportCancelled { slots: slots.into(), why: why.into() }
+        } else {
+            Fact::SlotMoveFailed { slots: slots.into(), why: why.into() }
+        });
+    }
+    let (job, end) = text.strip_prefix("Slot migration ")?.split_once(" finished. State: ")?;
+    let (state, why) = end.split_once(", Message: ")?;
+    let (_, slots) = job.split_once("slots: ")?;
+    let slots = slots.split('}').next()?.into();
+    (state != "success").then(|| Fact::SlotMoveFailed { slots, why: why.into() })
 }
 
 impl World {

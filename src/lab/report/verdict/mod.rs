@@ -63,10 +63,21 @@ pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
         if count > 0 {
             let count = grouped(count);
             let what = unsettled.text();
-            warnings.push(tr!(
-                "at the end of {count} of {all}, the servers accepted writes, but {what}.",
-                "{all}中有 {count} 次结束时服务器已能接受写入，但{what}。"
-            ));
+            let is_cut_short = |point: usize| {
+                study.count(point, &metric) > 0 && study.run_length(point) == RunLength::Fixed
+            };
+            warnings.push(if unsettled == Unsettled::Work && study.points().into_iter().any(is_cut_short) {
+                tr!(
+                    "in {count} of {all}, {what} at the scenario's `end`. Add `--set end=off` to \
+                     wait for it.",
+                    "{all}中有 {count} 次到场景的 `end` 时{what}。加上 `--set end=off` 可以等它完成。"
+                )
+            } else {
+                tr!(
+                    "at the end of {count} of {all}, the servers accepted writes, but {what}.",
+                    "{all}中有 {count} 次结束时服务器已能接受写入，但{what}。"
+                )
+            });
         }
     }
     warnings

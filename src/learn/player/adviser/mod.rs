@@ -15,6 +15,7 @@ use crate::scenario::console::{checks, steps};
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
+use super::coach::WatchedRun;
 use super::transcript::{CommandStatus, exchanges};
 use crate::analysis::advice::diagnosis::{Diagnosis, Stall};
 use crate::analysis::advice::directory::Directory;
@@ -170,7 +171,8 @@ pub(crate) struct Consultation {
 impl Consultation {
     /// Ticks off the steps that have been taken since the last call. Returns false if the advice
     /// has expired, or has served its purpose.
-    pub fn follow(&mut self, timeline: &Timeline) -> bool {
+    pub fn follow(&mut self, run: WatchedRun<'_>) -> bool {
+        let timeline = run.timeline;
         let world = timeline.world();
         if world.now() < self.seen_at {
             return false;
@@ -179,7 +181,7 @@ impl Consultation {
         let actions = past_actions(timeline);
         for (at, action) in actions.iter().skip(self.seen_actions) {
             if self.next_task().is_some_and(|task| task.is_done_by(action)) {
-                match status_of(timeline, *at) {
+                match status_of(run, *at) {
                     CommandStatus::Pending if self.seen_actions + 1 == actions.len() => break,
                     CommandStatus::Pending | CommandStatus::Done => self.finish_task(*at),
                     CommandStatus::Failed | CommandStatus::Refused => self.fail_task(*at),
@@ -246,21 +248,21 @@ impl Consultation {
 }
 
 /// Lets a consultation follow the run, and drops it once it has expired.
-pub(crate) fn follow(consultation: &mut Option<Consultation>, timeline: &Timeline) {
-    consultation.take_if(|consultation| !consultation.follow(timeline));
+pub(crate) fn follow(consultation: &mut Option<Consultation>, run: WatchedRun<'_>) {
+    consultation.take_if(|consultation| !consultation.follow(run));
 }
 
 /// Returns whether time must run, either for the user's last command or for the wait that follows
 /// it in the plan.
-pub(crate) fn needs_time(consultation: &mut Option<Consultation>, timeline: &Timeline) -> bool {
-    follow(consultation, timeline);
+pub(crate) fn needs_time(consultation: &mut Option<Consultation>, run: WatchedRun<'_>) -> bool {
+    follow(consultation, run);
     let is_waiting = |c: &Consultation| c.has_begun() && c.is_waiting() || c.seen_at < c.retry_at;
-    consultation.as_ref().is_some_and(is_waiting) || super::pending::is_pending(timeline)
+    consultation.as_ref().is_some_and(is_waiting) || super::pending::is_pending(run)
 }
 
 /// Returns what has come of the user's action at this time.
-fn status_of(timeline: &Timeline, at: SimTime) -> CommandStatus {
-    let typed = exchanges(timeline, Lang::En).into_iter().find(|it| it.by_user && it.at == at);
+fn status_of(run: WatchedRun<'_>, at: SimTime) -> CommandStatus {
+    let typed = exchanges(run, Lang::En).into_iter().find(|it| it.by_user && it.at == at);
     typed.map_or(CommandStatus::Pending, |typed| typed.status)
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::ExerciseAttempt;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::learn::player::{accounts::Accounts, coach::WatchedRun};
 use crate::scenario::console::steps;
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
@@ -194,7 +195,8 @@ fn tried_commands(assignment: &Assignment, answer: &[Step], end: Dur) -> Vec<Tri
         timeline.act(step.action.clone());
     }
     timeline.seek((formed + end).max(timeline.now()));
-    let own = exchanges(&timeline, Lang::En).into_iter().filter(|it| it.by_user);
+    let run = WatchedRun { timeline: &timeline, accounts: &Accounts::default() };
+    let own = exchanges(run, Lang::En).into_iter().filter(|it| it.by_user);
     let command = |(step, exchange): (&Step, CommandExchange)| TriedCommand {
         at: step.at,
         line: line_of(step),

@@ -3,9 +3,10 @@
 use super::arrows::{DOT_TRAVEL_TIME, message};
 use super::timers::fill;
 use super::{Arrow, FULL_LENGTH, Scene};
+use crate::analysis::account::operations::Request;
 use crate::learn::player::ink::Ink;
 use engine::base::{Dur, Id, SimTime, tr};
-use engine::trace::{Fact, HostId};
+use engine::trace::HostId;
 
 /// How long a command or a redirection stays on the stage.
 pub(super) const COMMAND_SHOWN: Dur = Dur::secs(2);
@@ -32,25 +33,15 @@ enum RedirectionLeg {
 const LEGS: [RedirectionLeg; 3] =
     [RedirectionLeg::Request, RedirectionLeg::Reply, RedirectionLeg::Retry];
 
-/// A command of the operator that a node has answered.
-#[derive(Clone, Copy)]
-struct AnsweredCommand<'a> {
-    node: usize,
-    text: &'a str,
-    reply: &'a str,
-    at: SimTime,
-}
-
 impl Scene<'_> {
     /// Returns the operator's recent commands, the latest first.
-    fn recent_commands(&self) -> impl Iterator<Item = AnsweredCommand<'_>> {
-        let events = self.events_since(self.ago(COMMAND_SHOWN)).iter().rev();
-        events.filter_map(|event| match &event.fact {
-            Fact::Command { text, reply } if self.is_node(event.host.index()) => {
-                Some(AnsweredCommand { node: event.host.index(), text, reply, at: event.at })
-            }
-            _ => None,
-        })
+    fn recent_commands(&self) -> impl Iterator<Item = &Request> {
+        let requests = self.operations().all.iter().flat_map(|operation| &operation.requests);
+        let mut recent = Vec::from_iter(requests.filter(|request| {
+            request.at >= self.ago(COMMAND_SHOWN) && self.is_node(request.node.index())
+        }));
+        recent.sort_by_key(|request| request.event);
+        recent.into_iter().rev()
     }
 
     /// Returns the latest redirection of the operator and of each client, if it is recent.
@@ -67,22 +58,19 @@ impl Scene<'_> {
             self.recent_commands().filter(|command| !command.text.eq_ignore_ascii_case("ASKING"));
         let last = commands.next()?;
         let first_try = commands.next().filter(|before| before.text == last.text);
-        self.redirection_of(last, last.node).or_else(|| self.redirection_of(first_try?, last.node))
+        let asked = last.node.index();
+        self.redirection_of(last, asked).or_else(|| self.redirection_of(first_try?, asked))
     }
 
     /// Reads a MOVED or an ASK. `last_asked` is the node that got the operator's latest command.
-    fn redirection_of(
-        &self,
-        command: AnsweredCommand<'_>,
-        last_asked: usize,
-    ) -> Option<Redirection> {
-        let mut words = command.reply.strip_prefix("(error) ")?.split(' ');
+    fn redirection_of(&self, command: &Request, last_asked: usize) -> Option<Redirection> {
+        let mut words = command.reply.as_ref()?.error()?.split(' ');
         let first = words.next()?;
         let word = ["MOVED", "ASK"].into_iter().find(|word| *word == first)?;
         let to = self.node_at(words.next_back()?)?;
         Some(Redirection {
             client: self.operator(),
-            from: command.node,
+            from: command.node.index(),
             to,
             word,
             at: command.at,
@@ -138,11 +126,11 @@ impl Scene<'_> {
 
     fn operator_arrow(&self) -> Option<Arrow> {
         let command = self.recent_commands().next()?;
-        let is_write = self.followed_write().is_some_and(|write| write.is_sent_as(command.text));
+        let is_write = self.followed_write().is_some_and(|write| write.is_sent_as(&command.text));
         let label =
             if is_write { self.travelling_write().unwrap_or_default() } else { String::new() };
         let passed = self.now().since(command.at);
         let way = (passed < DOT_TRAVEL_TIME).then(|| fill(passed, DOT_TRAVEL_TIME));
-        Some(Arrow { way, ..message(self.operator(), command.node, label, Ink::Accent) })
+        Some(Arrow { way, ..message(self.operator(), command.node.index(), label, Ink::Accent) })
     }
 }

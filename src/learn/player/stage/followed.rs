@@ -58,7 +58,7 @@ enum WriteFate {
 impl Scene<'_> {
     pub(super) fn followed_write(&self) -> Option<&FollowedWrite> {
         let find = || {
-            exchanges(self.timeline, self.lang).into_iter().rev().find_map(|exchange| {
+            exchanges(self.watched_run(), self.lang).into_iter().rev().find_map(|exchange| {
                 let key = written_key(&words_of(exchange.request.as_ref()?))?;
                 Some(FollowedWrite { exchange, key })
             })

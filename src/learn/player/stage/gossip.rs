@@ -7,7 +7,7 @@ use super::{Arrow, Cue, FigureRow, Scene, Span};
 use crate::learn::player::ink::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, SimTime, tr};
-use engine::trace::{Event, Fact};
+use engine::world::probe::lanes::Discovery;
 use engine::world::probe::view::Opinion;
 
 /// Discoveries come in bursts, which are followed from this far back.
@@ -23,19 +23,19 @@ struct GossipDiscovery {
 }
 
 impl Scene<'_> {
-    fn discovery(&self, event: &Event) -> Option<GossipDiscovery> {
-        let Fact::NodeDiscovered { node, from } = event.fact else { return None };
-        let hearer = event.host.index();
+    fn discovery(&self, discovery: &Discovery) -> Option<GossipDiscovery> {
         Some(GossipDiscovery {
-            at: event.at,
-            hearer,
-            teller: self.owner(from)?,
-            newcomer: self.owner(node)?,
+            at: discovery.at,
+            hearer: discovery.hearer.index(),
+            teller: self.owner(discovery.teller)?,
+            newcomer: self.owner(discovery.newcomer)?,
         })
     }
 
     fn discoveries_since(&self, from: SimTime) -> impl Iterator<Item = GossipDiscovery> {
-        self.events_since(from).iter().filter_map(|event| self.discovery(event))
+        let all = &self.lanes.discoveries;
+        let later = all[all.partition_point(|it| it.at < from)..].iter();
+        later.take_while(|it| it.at <= self.now()).filter_map(|it| self.discovery(it))
     }
 
     /// Returns one recent discovery. It stays until it is no longer news, whatever follows it.

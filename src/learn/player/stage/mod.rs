@@ -72,7 +72,9 @@ use self::{
     sides::PartitionSides, timeline::Story,
 };
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
+use crate::analysis::account::operations::Operations;
 use crate::analysis::explain::prospect::Prospect;
+use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::typed_commands::TypedCommands;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Bytes, Dur, Id, Lang, SimTime, tr};
@@ -174,6 +176,7 @@ struct SceneCache<'a> {
     hosts_by_name: OnceCell<BTreeMap<&'a str, usize>>,
     port_counts: OnceCell<BTreeMap<u16, usize>>,
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
+    operations: OnceCell<Operations>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }
 
@@ -301,6 +304,14 @@ impl<'a> Scene<'a> {
         let record = self.timeline.record();
         let past = &record[..record.partition_point(|event| event.at <= self.now())];
         &past[past.partition_point(|event| event.at < from)..]
+    }
+
+    fn watched_run(&self) -> WatchedRun<'a> {
+        WatchedRun { timeline: self.timeline, accounts: self.accounts }
+    }
+
+    fn operations(&self) -> &Operations {
+        self.derived.operations.get_or_init(|| self.accounts.operations(self.timeline))
     }
 
     /// Returns what a node has done in the time for which elections are shown, the latest first.

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
 use crate::learn::player::ink::Ink;
-use crate::learn::player::landmarks::is_turning_point;
 use crate::learn::player::pending::changes_cluster;
 use crate::learn::player::text::padded;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus};
@@ -12,7 +11,6 @@ use crate::scenario::console::steps;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::support::report::wrap::width;
 use engine::base::Dur;
-use engine::trace::{Event, Fact};
 
 /// The largest number of commands on the stage, and of lines from each reply.
 const MAX_EXCHANGES: usize = 12;
@@ -54,7 +52,7 @@ impl Scene<'_> {
 
     /// Returns the latest command while it is news, and those that came just before it.
     fn telling_exchanges(&self, cue: &Cue, has_figure: bool) -> Vec<CommandExchange> {
-        let mut all = self.typed.exchanges(self.timeline, self.lang);
+        let mut all = self.typed.exchanges(self.watched_run(), self.lang);
         if cue.is_blind || cue.only_typed {
             all.retain(|exchange| exchange.by_user);
         }
@@ -92,16 +90,16 @@ impl Scene<'_> {
         let is_read = exchange.at < self.ago(REPLY_SHOWN);
         let is_on_stage = changes_cluster(exchange.command.split(' '));
         let is_short = exchange.reply.len() == 1;
-        later.any(|event| is_turning_point(&event.fact))
+        later.any(|event| event.fact.is_turning_point())
             || is_read && is_short && !self.situation().is_calm()
             || is_on_stage
                 && exchange.status == CommandStatus::Done
-                && self.has_tool_ended_long_ago(since)
+                && self.has_tool_ended_long_ago(exchange)
     }
 
-    fn has_tool_ended_long_ago(&self, events: &[Event]) -> bool {
-        let end = events.iter().rfind(|event| matches!(event.fact, Fact::ToolEnded { .. }));
-        end.is_none_or(|end| end.at < self.ago(REPLY_SHOWN))
+    fn has_tool_ended_long_ago(&self, exchange: &CommandExchange) -> bool {
+        let mut exits = self.operations().since(exchange.at).iter().filter_map(|it| it.exit);
+        exits.all(|exit| exit.at < self.ago(REPLY_SHOWN))
     }
 }
 

@@ -90,7 +90,7 @@ impl Model {
     pub(super) fn update_advice(&mut self) {
         let now = self.now();
         self.advice.job.take_if(|job| now < job.at);
-        adviser::follow(&mut self.advice.consultation, self.branches.current().current_timeline());
+        adviser::follow(&mut self.advice.consultation, self.branches.current().watched_run());
         if !self.playing {
             return;
         }
@@ -127,7 +127,7 @@ impl Model {
     /// Prepares for an action of the user, which outdates any rehearsals in progress.
     pub(super) fn stop_rehearsing(&mut self) {
         self.advice.job = None;
-        adviser::follow(&mut self.advice.consultation, self.branches.current().current_timeline());
+        adviser::follow(&mut self.advice.consultation, self.branches.current().watched_run());
     }
 
     pub(super) fn drop_advice(&mut self) {

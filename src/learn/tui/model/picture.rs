@@ -3,9 +3,9 @@
 use ratatui::layout::Position;
 
 use super::{Model, REAL_TIME, time::SeekGoal};
+use crate::learn::player::path;
 use crate::learn::player::speed::Speed;
 use crate::learn::player::stage::{self, Cue, FigureRoom, Pace, Scene, StageFrame};
-use crate::learn::player::{landmarks::is_landmark, path};
 use crate::scenario::lesson::main_figure::MainFigure;
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
@@ -94,7 +94,7 @@ impl Model {
     /// Returns the stage, with the output of the console's own commands in its transcript.
     pub(crate) fn stage(&self, scene: &Scene<'_>, room: FigureRoom) -> StageFrame {
         let mut stage = scene.stage(&self.stage_cue(room));
-        self.connection.hide_cleared(self.timeline(), &mut stage);
+        self.connection.hide_cleared(self.branch().watched_run(), &mut stage);
         self.coach.hide_unneeded_zones(&mut stage);
         if self.is_still && self.playing {
             stage.hold_still();
@@ -199,6 +199,6 @@ impl Model {
         !self.is_sandbox()
             && next > self.now() + BUSY_BEFORE_STEP
             && self.reading_time_left() == Dur::ZERO
-            && !self.recent(BUSY_AFTER_LANDMARK).any(|event| is_landmark(&event.fact))
+            && !self.recent(BUSY_AFTER_LANDMARK).any(|event| event.fact.is_landmark())
     }
 }

@@ -91,11 +91,11 @@ impl Model {
             return false;
         }
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
-        let is_early =
-            without_prefix(line).contains("redis-") && is_changing_cluster(self.timeline());
+        let is_early = without_prefix(line).contains("redis-")
+            && is_changing_cluster(self.branch().watched_run());
         let is_running = self.playing && self.playback.awaited.is_none();
         !self.prompt.waiting.is_empty()
-            || is_running && (is_early || is_reply_imminent(self.timeline()))
+            || is_running && (is_early || is_reply_imminent(self.branch().watched_run()))
     }
 
     /// Returns the number of lines that wait for an earlier one.
@@ -107,8 +107,8 @@ impl Model {
         if self.prompt.waiting.is_empty() || self.is_waiting() || self.playback.awaited.is_some() {
             return false;
         }
-        let timeline = self.timeline();
-        !self.playing || !is_changing_cluster(timeline) && !is_reply_imminent(timeline)
+        let run = self.branch().watched_run();
+        !self.playing || !is_changing_cluster(run) && !is_reply_imminent(run)
     }
 
     /// Runs the next waiting line, if its turn has come.
@@ -127,8 +127,7 @@ impl Model {
     }
 
     pub(super) fn follow_redirection(&mut self) {
-        if let Some(node) =
-            self.connection.take_redirection(self.branches.current().current_timeline())
+        if let Some(node) = self.connection.take_redirection(self.branches.current().watched_run())
         {
             self.select(node);
         }

@@ -81,7 +81,8 @@ impl Model {
     /// Returns the commands and replies up to the current time. The flag is true for lines that the
     /// user typed.
     pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
-        let mut all = transcript(self.timeline(), &self.branch().typed, self.lang);
+        let mut all =
+            transcript(self.timeline(), self.branch().accounts(), &self.branch().typed, self.lang);
         if let Some(Printed { at, command, lines }) = &self.replies.printed {
             all.push((*at, true, command.clone()));
             all.extend(lines.iter().map(|line| (*at, false, line.clone())));
@@ -92,7 +93,7 @@ impl Model {
     /// Scrolls to the first line of a long reply, once it has arrived.
     pub(super) fn scroll_to_reply(&mut self) {
         self.unfold_long_reply();
-        if self.replies.starts_at_top && !is_pending(self.timeline()) {
+        if self.replies.starts_at_top && !is_pending(self.branch().watched_run()) {
             self.replies.starts_at_top = false;
             if self.replies.is_reading {
                 self.replies.scroll = stage::overflow(self);
@@ -106,7 +107,7 @@ impl Model {
         if !self.replies.is_awaited {
             return;
         }
-        let all = self.branch().typed.exchanges(self.timeline(), self.lang);
+        let all = self.branch().typed.exchanges(self.branch().watched_run(), self.lang);
         let Some(latest) = all.into_iter().rfind(|it| it.by_user) else { return };
         let is_lesson = self.lesson.is_some();
         let is_quick = self.now().since(latest.at) <= QUICK_REPLY;

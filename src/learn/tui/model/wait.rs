@@ -101,10 +101,7 @@ impl Model {
     }
 
     fn needs_time(&mut self) -> bool {
-        adviser::needs_time(
-            &mut self.advice.consultation,
-            self.branches.current().current_timeline(),
-        )
+        adviser::needs_time(&mut self.advice.consultation, self.branches.current().watched_run())
     }
 
     fn progress(&self) -> RunProgress {
@@ -181,7 +178,8 @@ impl Model {
 
     /// Returns when the user's latest command was sent, if it has no reply yet.
     fn hanging_command(&self) -> Option<SimTime> {
-        let latest = exchanges(self.timeline(), self.lang).into_iter().rfind(|it| it.by_user)?;
+        let latest =
+            exchanges(self.branch().watched_run(), self.lang).into_iter().rfind(|it| it.by_user)?;
         (latest.status == CommandStatus::Pending).then_some(latest.at)
     }
 

@@ -24,6 +24,7 @@ use engine::trace::{Fact, HostId};
 
 pub(super) use cluster::{HealthMark, LoggedDemotion, PendingElection};
 pub(super) use reigns::{Downtime, Reign};
+pub use start::LoggedRestart;
 
 pub(super) struct LoggedPromotion {
     pub line: Quote,
@@ -81,6 +82,8 @@ pub(super) struct LoggedProcess {
     pub refusals: BTreeMap<String, Quote>,
     pub promotions: Vec<LoggedPromotion>,
     pub reigns: Vec<Reign>,
+    /// From each request to shut down until the next start.
+    pub restarts: Vec<LoggedRestart>,
     pub cluster: ClusterMember,
     pub data: DataHistory,
     pub full_syncs: FullSyncs,
@@ -106,6 +109,7 @@ impl LoggedProcess {
             refusals: BTreeMap::new(),
             promotions: Vec::new(),
             reigns: Vec::new(),
+            restarts: Vec::new(),
             cluster: ClusterMember::default(),
             data: DataHistory::default(),
             full_syncs: FullSyncs::default(),
@@ -136,6 +140,9 @@ impl LoggedProcess {
                 'S' => self.become_replica(line),
                 _ => self.become_master(line),
             }
+        }
+        if fact == Some(&Fact::ShutdownRequested) {
+            self.run.shutdown = Some(self.quote(line));
         }
         if !line.is_notice() || self.follow_start(line, fact) || line.role == 'X' {
             return;
@@ -217,7 +224,6 @@ impl LoggedProcess {
     fn apply_server_fact(&mut self, line: &Line<'_>, fact: &Fact) {
         match fact {
             Fact::ByeBye | Fact::Exited { .. } => self.run.exit = Some(self.quote(line)),
-            Fact::ShutdownRequested => self.run.shutdown = Some(self.quote(line)),
             Fact::ManualRequested { .. } | Fact::FailoverRequested { .. } => {
                 self.run.is_handing_over = true;
             }

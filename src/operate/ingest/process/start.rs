@@ -1,13 +1,22 @@
 //! Recognises where a new process begins in a log, and whether its start fails.
 
 use super::{LoggedProcess, RunState};
+use crate::operate::ingest::data_history::MAX_RECORDS;
 use crate::operate::ingest::failed_starts::is_ready;
 use crate::operate::ingest::scan::{is_start, is_start_up};
 use crate::operate::ingest::startup::{StartFailure, StartObstacle};
 use crate::operate::ingest::{distance, ties::connects_to};
 use engine::base::Dur;
-use engine::trace::Fact;
 use engine::trace::read::{Line, captures};
+use engine::trace::{Fact, HostId};
+
+/// A process whose log shows both its shutdown and its next start.
+#[derive(Clone, Copy)]
+pub struct LoggedRestart {
+    pub host: HostId,
+    pub stopped: u64,
+    pub started: u64,
+}
 
 impl LoggedProcess {
     /// Returns the start event if this is a process's first line. In containers, every process has
@@ -29,6 +38,13 @@ impl LoggedProcess {
         let has_banner = self.is_starting;
         let is_new = is_restart || has_banner || is_start_up(line.text);
         let was_killed = is_restart && self.run.exit.is_none();
+        if let Some(request) = &self.run.shutdown
+            && self.restarts.len() < MAX_RECORDS
+        {
+            let restart =
+                LoggedRestart { host: self.host, stopped: request.clock, started: line.clock };
+            self.restarts.push(restart);
+        }
         self.run =
             RunState { started: is_new.then_some(line.clock), is_restart, ..RunState::default() };
         self.role_letter = None;

@@ -9,8 +9,12 @@ use crate::resp::Value;
 
 pub const DEFAULT_PORT: u16 = 6379;
 const MAX_REDIRECTS: usize = 16;
-/// Commands after which the server keeps sending messages.
-const ENDLESS: [&str; 4] = ["subscribe", "psubscribe", "ssubscribe", "monitor"];
+
+/// Returns whether the server keeps sending messages after the command with this name.
+pub fn is_endless(command: &str) -> bool {
+    let endless = ["subscribe", "psubscribe", "ssubscribe", "monitor"];
+    endless.iter().any(|name| name.eq_ignore_ascii_case(command))
+}
 
 /// A command with the options that say where to send it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,8 +181,10 @@ impl Issue {
             self.phase = CommandStage::Connecting;
             return Flow::Connect(self.node);
         }
-        let is_endless =
-            !value.is_error() && ENDLESS.iter().any(|command| self.call.is_command(command));
+        if let Value::Error(error) = value {
+            tool.note_failure(error);
+        }
+        let is_endless = !value.is_error() && is_endless(&self.call.words[0]);
         if is_endless && !tool.is_listening && !self.call.is_command("monitor") {
             tool.println(cx, "Reading messages... (press Ctrl-C to quit)");
         }

@@ -35,7 +35,8 @@ impl Create {
                     return Flow::Fail;
                 }
                 tool.show_nodes(cx);
-                if !tool.options.yes && !tool.confirm(cx, "Can I set the above configuration?") {
+                let prompt = "Can I set the above configuration? (type 'yes' to accept): ";
+                if !tool.confirm_plan(cx, prompt) {
                     return Flow::Done;
                 }
                 self.assign(tool, cx, 0)

@@ -39,7 +39,7 @@ mod step;
 mod tool;
 
 pub use allocate::master_range;
-pub use command::{DEFAULT_PORT, Invocation, Redirect};
+pub use command::{DEFAULT_PORT, Invocation, Redirect, is_endless};
 pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand, subcommand};
 pub use load::connect_error;
 
@@ -316,6 +316,7 @@ impl Admin {
             self.tool.disconnect(cx, node);
         }
         self.exit = Some(code);
+        self.tool.trace_failure(cx, code);
         cx.emit(Fact::ToolEnded { code });
     }
 }

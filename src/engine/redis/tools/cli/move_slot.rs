@@ -75,7 +75,7 @@ impl MoveSlot {
             self.set_slot(target, "importing", source).into(),
             self.set_slot(source, "migrating", target).into(),
             migrate_keys,
-            self.set_slot(target, "node", target).into(),
+            self.set_slot(target, "node", target).completing_move().into(),
             self.set_slot(source, "node", target).on_error(on_source_error).into(),
         ];
         for master in tool.masters() {

@@ -9,6 +9,7 @@ use crate::base::Dur;
 use crate::redis::{Cx, rules::Version};
 use crate::resp::Value;
 use crate::slot::SlotSet;
+use crate::trace::{Fact, Level};
 
 /// Interval between status requests.
 const POLL_INTERVAL: Dur = Dur::ms(100);
@@ -81,6 +82,10 @@ impl AtomicMigration {
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        if matches!(self.stage, AtomicStage::Begin) {
+            let slots = self.slots.to_string().into();
+            cx.note(Level::Account, || Fact::ToolRequestedMove { slots });
+        }
         match (self.stage, event) {
             (AtomicStage::Begin, _) if cx.rules.texts.cli_migrates_atomically => {
                 let from = tool.addr(self.source);

@@ -79,11 +79,7 @@ impl Reshard {
         }
         self.table = reshard_table(tool, &sources, tool.options.slots);
         self.print_plan(tool, cx, &sources);
-        if tool.options.yes {
-            return true;
-        }
-        tool.print(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ");
-        tool.stdin_lines.pop_front().is_some_and(|answer| answer.starts_with("yes"))
+        tool.confirm_plan(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ")
     }
 
     fn print_plan(&self, tool: &mut Tool, cx: &mut Cx<'_>, sources: &[usize]) {
@@ -105,7 +101,9 @@ impl Reshard {
 /// valkey: valkey-cli.c clusterApplyReshardTable @9.1
 pub(super) fn print_ignored_failure(tool: &mut Tool, cx: &mut Cx<'_>, error: Option<String>) {
     let what = if tool.options.atomic { "Atomic slot migration" } else { "clusterManagerMoveSlot" };
-    say!(tool, cx, "{what} failed: {}", error.as_deref().unwrap_or("(null)"));
+    let line = format!("{what} failed: {}", error.as_deref().unwrap_or("(null)"));
+    tool.note_failure(&line);
+    tool.println(cx, line);
 }
 
 /// Returns the masters that `--cluster-from` names, or `None` if one of them is unknown.

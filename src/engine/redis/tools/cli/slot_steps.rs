@@ -4,6 +4,7 @@ use super::step::{Event, Flow, StepResult};
 use super::tool::Tool;
 use crate::redis::Cx;
 use crate::resp::Value;
+use crate::trace::{Fact, Level};
 
 const NOT_A_MASTER: &str = "ERR Please use SETSLOT only with masters.";
 /// How else a master of Valkey refuses SETSLOT as it becomes a replica, or loses its replicas.
@@ -25,6 +26,8 @@ pub(super) struct SetSlot {
     print_errors: bool,
     /// Whether to print `>>> Setting SLOT as STABLE in ADDRESS` before sending the command.
     announced: bool,
+    /// Whether the slot has moved once this command has succeeded.
+    completes_move: bool,
     on_error: OnError,
 }
 
@@ -51,6 +54,10 @@ impl SetSlot {
         SetSlot { announced: true, ..self }
     }
 
+    pub fn completing_move(self) -> SetSlot {
+        SetSlot { completes_move: true, ..self }
+    }
+
     /// Stores errors in [`Tool::error`] instead of printing them.
     pub fn keeping_errors(self) -> SetSlot {
         SetSlot { print_errors: false, ..self }
@@ -64,7 +71,12 @@ impl SetSlot {
         match event {
             Event::Go => self.send(tool, cx),
             Event::Reply(Value::Error(error)) => self.handle_failure(tool, cx, Some(&error)),
-            Event::Reply(_) => Flow::Done,
+            Event::Reply(_) => {
+                if self.completes_move {
+                    cx.note(Level::Account, || Fact::ToolMovedSlot { slot: self.slot });
+                }
+                Flow::Done
+            }
             _ => self.handle_failure(tool, cx, None),
         }
     }

@@ -42,6 +42,10 @@ pub(super) struct Tool {
     pub output: Vec<Arc<str>>,
     /// Whether the last line of `output` reports a connection that failed.
     pub ends_with_refusal: bool,
+    /// The line that reports a failure which the exit code may not show.
+    failure: Option<Arc<str>>,
+    /// Whether a question that `--cluster-yes` answers has found standard input empty.
+    lacks_yes: bool,
 }
 
 impl Tool {
@@ -210,6 +214,48 @@ impl Tool {
     pub fn confirm(&mut self, cx: &mut Cx<'_>, question: &str) -> bool {
         self.print(cx, format!("{question} (type 'yes' to accept): "));
         self.stdin_lines.pop_front().is_some_and(|a| a.starts_with("yes"))
+    }
+
+    /// Asks whether to carry out a plan, unless `--cluster-yes` has answered that.
+    pub fn confirm_plan(&mut self, cx: &mut Cx<'_>, prompt: &str) -> bool {
+        if self.options.yes {
+            return true;
+        }
+        self.print(cx, prompt);
+        let answer = self.stdin_lines.pop_front();
+        self.lacks_yes = answer.is_none();
+        let is_accepted = answer.is_some_and(|answer| answer.starts_with("yes"));
+        if !is_accepted {
+            self.note_failure(prompt);
+        }
+        is_accepted
+    }
+
+    // ---- the outcome ----------------------------------------------------------------------------
+
+    /// Remembers the first line which shows that the task has failed.
+    pub fn note_failure(&mut self, line: &str) {
+        self.failure.get_or_insert_with(|| line.trim().into());
+    }
+
+    /// Records in the trace why the task has failed, if it has.
+    pub fn trace_failure(&self, cx: &mut Cx<'_>, exit_code: u8) {
+        let line = match &self.failure {
+            Some(line) => line.clone(),
+            None if exit_code != 0 => self.last_complaint().into(),
+            None => return,
+        };
+        cx.note(Level::Account, || Fact::ToolFailed { line, lacks_yes: self.lacks_yes });
+    }
+
+    /// Returns the last line of output. A check goes on after an error, so its last line may be
+    /// good news.
+    fn last_complaint(&self) -> &str {
+        let last = self.output.iter().map(|line| line.trim()).rfind(|line| !line.is_empty());
+        match (last, self.errors.last()) {
+            (Some(last), Some(error)) if last.starts_with("[OK]") => error.trim(),
+            _ => last.unwrap_or_default(),
+        }
     }
 
     // ---- replies --------------------------------------------------------------------------------

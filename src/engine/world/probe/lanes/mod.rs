@@ -12,7 +12,7 @@ use super::view::{Process, Role};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
 use crate::trace::phase::Milestones;
-use crate::trace::{Event, FactId, HostId, sentinel::Place};
+use crate::trace::{Event, FactId, HostId, NodeId, sentinel::Place};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::time_travel::Timeline;
 
@@ -53,14 +53,23 @@ pub struct Mark {
     pub fact: FactId,
 }
 
+/// A node has heard of another one from a third.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Discovery {
+    pub at: SimTime,
+    pub hearer: HostId,
+    pub teller: NodeId,
+    pub newcomer: NodeId,
+}
+
 /// The history of one node.
 #[derive(Clone, Debug, Default)]
 pub struct Lane {
     /// The node's states, each with its start time.
     pub states: Vec<(SimTime, LaneState)>,
     pub marks: Vec<Mark>,
-    /// The events that have changed its process, its disk, its clock or its master.
-    pub changes: Vec<FactId>,
+    /// Each change of the address that it tries to replicate from. `None` is a promotion.
+    pub masters: Vec<(SimTime, Option<Addr>)>,
     /// The address that it has last tried to replicate from.
     master: Option<Addr>,
     /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is
@@ -93,6 +102,8 @@ impl LaneFailover {
 pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<LaneFailover>,
+    /// In chronological order.
+    pub discoveries: Vec<Discovery>,
     /// In the order of `lanes`.
     addresses: Vec<Addr>,
     /// Number of facts processed so far.

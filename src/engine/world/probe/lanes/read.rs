@@ -1,6 +1,6 @@
 //! What each fact of the trace changes in the lanes.
 
-use super::{Doubt, Lanes, Mark, MarkKind, pairs_starting_with};
+use super::{Discovery, Doubt, Lanes, Mark, MarkKind, pairs_starting_with};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
 use crate::trace::sentinel::{Kind, SentinelEvent, SentinelNote, Watched};
@@ -10,7 +10,7 @@ use crate::world::probe::view::{Process, Role};
 
 impl Lanes {
     pub(super) fn read_fact(&mut self, id: FactId, e: &Event, names: &Registry) {
-        self.note_change(id, e);
+        self.note_master(e);
         self.read_host_fact(id, e);
         self.read_replication_fact(id, e);
         self.read_cluster_fact(id, e, names);
@@ -19,27 +19,22 @@ impl Lanes {
         }
     }
 
-    fn note_change(&mut self, id: FactId, e: &Event) {
+    fn note_master(&mut self, e: &Event) {
         let Some(lane) = self.lanes.get_mut(e.host.index()) else { return };
-        let is_change = match &e.fact {
-            // A replica says this every second while its master is down.
+        match &e.fact {
             Fact::ConnectingToMaster { ip, port, .. } => {
-                let master = Some(Addr { ip: *ip, port: *port });
-                std::mem::replace(&mut lane.master, master) != master
+                let master = Addr { ip: *ip, port: *port };
+                // A replica says this every second while its master is down.
+                if lane.master.replace(master) != Some(master) {
+                    lane.masters.push((e.at, Some(master)));
+                }
             }
-            Fact::Started { .. } | Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } => {
+            Fact::Started { .. } => lane.master = None,
+            Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } => {
                 lane.master = None;
-                true
+                lane.masters.push((e.at, None));
             }
-            Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Ready { .. } => true,
-            Fact::Paused | Fact::Resumed | Fact::Moved { .. } | Fact::Upgraded { .. } => true,
-            Fact::DiskFull | Fact::DiskFreed | Fact::DiskSlowed { .. } => true,
-            Fact::ErrorSet { .. } | Fact::ErrorUnset { .. } | Fact::ClockJumped { .. } => true,
-            Fact::Sentinel(news) => matches!(news.event, Kind::Tilt | Kind::TiltOver),
-            _ => false,
-        };
-        if is_change {
-            lane.changes.push(id);
+            _ => {}
         }
     }
 
@@ -111,6 +106,14 @@ impl Lanes {
         let Event { host, at, .. } = *e;
         let host_of = |node: NodeId| names.owner(node).unwrap_or(NO_HOST);
         match &e.fact {
+            Fact::NodeDiscovered { node, from } => {
+                self.discoveries.push(Discovery {
+                    at,
+                    hearer: host,
+                    teller: *from,
+                    newcomer: *node,
+                });
+            }
             Fact::Pfail { node } => {
                 self.set_opinion(host_of(*node), host, at, Some(Doubt::Pfail));
                 if self.is_master(host_of(*node)) {

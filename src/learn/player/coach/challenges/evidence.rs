@@ -13,9 +13,10 @@ use engine::base::{Dur, Id, Lang, SimTime};
 use engine::check::Cause as LossCause;
 use engine::check::ledger::{LossCourse, WriterLoss};
 use engine::service::{Availability, Reason, Refusal, Service};
-use engine::trace::{Event, Fact, HostId, sentinel::Kind};
+use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
+use engine::world::probe::conditions::{Condition, Conditions};
 use engine::world::probe::view::{Observer, Opinion};
 
 /// Anything shorter is only a glitch.
@@ -28,6 +29,7 @@ const MAX_DELAYED_WRITES: u64 = 20;
 pub(in crate::learn::player::coach) struct Evidence<'a> {
     world: &'a World,
     totals: Arc<Totals>,
+    conditions: Arc<Conditions>,
     service: Service,
     pub availability: Availability,
 }
@@ -38,6 +40,7 @@ impl<'a> Evidence<'a> {
         Evidence {
             world: timeline.world(),
             totals: accounts.totals(timeline),
+            conditions: accounts.conditions(timeline),
             service,
             availability,
         }
@@ -76,7 +79,7 @@ impl<'a> Evidence<'a> {
         let mut losses = self.totals.losses.iter().flat_map(|lost| &lost.by_writer);
         losses.any(|WriterLoss { client, loss, writes }| {
             // Any client writes to the old master until the sentinels announce the new one.
-            let announced = self.first_sentinel_event(Kind::Switch, loss.at);
+            let announced = self.first_time(|it| it.switched_at, loss.at);
             client.is_some()
                 && matches!(loss.course, LossCourse::Stray { was_replaced: true, .. })
                 && writes.len() > MAX_DELAYED_WRITES
@@ -105,7 +108,7 @@ impl<'a> Evidence<'a> {
     pub fn is_death_ignored_by_sentinels(&self) -> bool {
         let Some((_, since)) = self.unreplaced_master() else { return false };
         self.live_sentinels().next().is_some()
-            && self.first_sentinel_event(Kind::Odown, since).is_none()
+            && self.first_time(|it| it.declared_down_at, since).is_none()
     }
 
     pub fn is_master_declared_down_in_vain(&self) -> bool {
@@ -113,7 +116,7 @@ impl<'a> Evidence<'a> {
         // A failover that follows needs a moment.
         let is_overdue = |at: SimTime| at + self.world.plan.detection_time() <= self.now();
         self.is_declared_down(master)
-            && self.first_sentinel_event(Kind::Odown, since).is_some_and(is_overdue)
+            && self.first_time(|it| it.declared_down_at, since).is_some_and(is_overdue)
     }
 
     pub fn is_replaced_master_refusing(&self) -> bool {
@@ -171,22 +174,19 @@ impl<'a> Evidence<'a> {
 
     /// Returns the nodes that have been dead at some time since then.
     fn dead_since(&self, since: SimTime) -> BTreeSet<HostId> {
-        let mut dead = BTreeSet::new();
-        for event in &self.world.trace.events {
-            match event.fact {
-                Fact::Killed | Fact::Crashed | Fact::Exited { .. } => dead.insert(event.host),
-                Fact::Started { .. } if event.at < since => dead.remove(&event.host),
-                _ => continue,
-            };
-        }
-        dead
+        let nodes = self.world.node_hosts();
+        nodes.filter(|&node| self.conditions.was_dead(node, since, self.now())).collect()
     }
 
-    fn first_sentinel_event(&self, kind: Kind, since: SimTime) -> Option<SimTime> {
-        let events = &self.world.trace.events;
-        let later = &events[events.partition_point(|event| event.at < since)..];
-        let is_of_kind = |it: &&Event| matches!(&it.fact, Fact::Sentinel(it) if it.event == kind);
-        later.iter().find(is_of_kind).map(|event| event.at)
+    /// Returns the first time since then that a field of any node's condition has.
+    fn first_time(
+        &self,
+        field: fn(&Condition) -> Option<SimTime>,
+        since: SimTime,
+    ) -> Option<SimTime> {
+        let all = self.world.node_hosts().flat_map(|node| self.conditions.history(node));
+        let times = all.filter_map(|(_, condition)| field(condition));
+        times.filter(|at| (since..=self.now()).contains(at)).min()
     }
 
     /// Returns a master that has been dead for longer than a failover takes, while nothing was

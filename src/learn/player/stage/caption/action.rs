@@ -36,7 +36,7 @@ impl Scene<'_> {
         if !is_command(last.action) {
             return None;
         }
-        exchanges(self.timeline, self.lang).pop().filter(|exchange| exchange.at == last.at)
+        exchanges(self.watched_run(), self.lang).pop().filter(|exchange| exchange.at == last.at)
     }
 
     pub(super) fn lesson_on_action(&self) -> Option<&'static str> {

@@ -83,7 +83,9 @@ impl EventCache {
 
 impl EventIndex {
     fn add(&mut self, scene: &Scene<'_>, search: &str, number: usize, event: &Event) {
-        if event.fact.level() > Level::Notice || matches!(event.fact, Fact::Say { .. }) {
+        if !(Level::Headline..=Level::Notice).contains(&event.fact.level())
+            || matches!(event.fact, Fact::Say { .. })
+        {
             return;
         }
         self.causes.read(scene, number, event);

@@ -1,19 +1,20 @@
-//! The states of a node over time, from the trace and from the world's records of its past.
+//! The states of a node over time, from the records of its past.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use super::Story;
 use super::network::Network;
-use super::state::{Activity, Fault, Start, State};
+use super::state::{Activity, Fault, State};
 use super::story::Attempt;
 use crate::learn::player::stage::Scene;
-use engine::base::{Dur, Id, SimTime};
+use engine::base::{Id, SimTime};
 use engine::redis::Addr;
 use engine::redis::registry::ClaimId;
 use engine::redis::server::refusal::Refusal;
-use engine::trace::sentinel::Kind;
-use engine::trace::{Fact, HostId};
+use engine::trace::HostId;
 use engine::world::journal::FaultKind;
+use engine::world::probe::conditions::{Condition, Conditions, Life, Start};
 use engine::world::probe::stances::{Answer, Role, Stance};
 
 /// Each state of a node, with the time at which it begins.
@@ -25,13 +26,16 @@ pub(super) struct Histories<'a, 's> {
     story: Option<&'a Story>,
     time: RangeInclusive<SimTime>,
     networks: Vec<Network<'a>>,
+    conditions: Arc<Conditions>,
     /// The history of the story's victim.
     victim: History,
 }
 
 /// Something that can change a node's state.
 enum Input<'a> {
-    Fact(&'a Fact),
+    Condition(&'a Condition),
+    /// The address that it tries to replicate from. `None` is a promotion.
+    Master(Option<Addr>),
     Stance(&'a Stance),
     Network(&'a Network<'a>),
     Mark(Activity),
@@ -56,14 +60,12 @@ enum Input<'a> {
 struct NodeReader<'a> {
     /// `None` while the process runs.
     down: Option<Fault>,
-    killed_at: Option<SimTime>,
-    next_start: Option<Start>,
-    is_frozen: bool,
+    condition: Condition,
+    /// Whether its next start finds no files.
+    is_wiped: bool,
     is_loading: bool,
     is_syncing: bool,
     busy_until: SimTime,
-    /// The faults of its machine and its process, except for those above.
-    faults: Vec<Fault>,
     stance: Option<&'a Stance>,
     network: Option<&'a Network<'a>>,
     /// `None` unless it is a replica.
@@ -87,7 +89,9 @@ impl<'a, 's> Histories<'a, 's> {
         time: RangeInclusive<SimTime>,
     ) -> Histories<'a, 's> {
         let networks = scene.networks(*time.start());
-        let mut histories = Histories { scene, story, time, networks, victim: Vec::new() };
+        let conditions = scene.accounts.conditions(scene.timeline);
+        let mut histories =
+            Histories { scene, story, time, networks, conditions, victim: Vec::new() };
         if let Some(story) = story {
             histories.victim = histories.of(story.attempt.victim);
         }
@@ -112,7 +116,7 @@ impl<'a, 's> Histories<'a, 's> {
         for instant in inputs.chunk_by(|(a, _), (b, _)| a == b) {
             let (at, _) = instant[0];
             for (_, input) in instant {
-                reader.read(self.scene, at, input);
+                reader.read(self.scene, input);
             }
             if at <= from {
                 reader.was_master = reader.master.is_none();
@@ -132,8 +136,8 @@ impl<'a, 's> Histories<'a, 's> {
     pub fn first_master(&self, node: usize) -> Option<usize> {
         let inputs = self.inputs(node);
         let mut reader = NodeReader::default();
-        for (at, input) in inputs.iter().take_while(|(at, _)| at <= self.time.start()) {
-            reader.read(self.scene, *at, input);
+        for (_, input) in inputs.iter().take_while(|(at, _)| at <= self.time.start()) {
+            reader.read(self.scene, input);
         }
         reader.master
     }
@@ -155,10 +159,10 @@ impl<'a, 's> Histories<'a, 's> {
                 _ => {}
             }
         }
-        let record = self.scene.timeline.record();
-        let changes = self.scene.lanes.lanes[node].changes.iter();
-        let events = changes.filter_map(|id| record.get(id.index()));
-        inputs.extend(events.map(|event| (event.at, Input::Fact(&event.fact))));
+        let conditions = self.conditions.history(host).iter();
+        inputs.extend(conditions.map(|(at, condition)| (*at, Input::Condition(condition))));
+        let masters = self.scene.lanes.lanes[node].masters.iter();
+        inputs.extend(masters.map(|&(at, master)| (at, Input::Master(master))));
         for (at, stance) in world.stances.since(host, SimTime::ZERO) {
             inputs.push((at, Input::Stance(stance)));
             inputs.push((stance.busy_until.max(at), Input::Tick));
@@ -210,7 +214,7 @@ impl<'a, 's> Histories<'a, 's> {
         let mut faults = Vec::from_iter(reader.halt(at));
         let is_halted = !faults.is_empty();
         faults.extend(reader.network.iter().flat_map(|it| it.faults_of(node)).cloned());
-        faults.extend(reader.faults.iter().cloned());
+        faults.extend(Fault::all_beside_halts(&reader.condition));
         let activity = self.activity(node, reader, at);
         // A cluster that is down is not the fault of its new master.
         let refusal =
@@ -260,14 +264,16 @@ impl<'a, 's> Histories<'a, 's> {
 }
 
 impl<'a> NodeReader<'a> {
-    fn read(&mut self, scene: &Scene<'_>, at: SimTime, input: &Input<'a>) {
+    fn read(&mut self, scene: &Scene<'_>, input: &Input<'a>) {
         match *input {
-            Input::Fact(fact) => self.read_fact(scene, at, fact),
+            Input::Condition(condition) => self.read_condition(condition),
+            Input::Master(Some(address)) => self.follow(scene.node_listening_at(address)),
+            Input::Master(None) => self.lead(),
             Input::Stance(stance) => self.read_stance(stance),
             Input::Network(network) => self.network = Some(network),
             Input::Mark(activity) if self.is_involved => self.read_mark(activity),
             Input::Wiped => {
-                self.next_start = Some(Start::Empty);
+                self.is_wiped = true;
                 // It will take over opinions from gossip, and no event shows that.
                 self.opinion = Some(Activity::Running);
             }
@@ -288,47 +294,22 @@ impl<'a> NodeReader<'a> {
         }
     }
 
-    fn read_fact(&mut self, scene: &Scene<'_>, at: SimTime, fact: &Fact) {
-        match fact {
-            Fact::Killed => {
-                self.killed_at = Some(at);
-                self.stop(Fault::Killed);
+    fn read_condition(&mut self, condition: &Condition) {
+        let before = std::mem::replace(&mut self.condition, condition.clone());
+        match condition.life {
+            life if life == before.life => {}
+            Life::NotStarted => self.down = Some(Fault::NotStarted),
+            Life::Killed => self.stop(Fault::Killed),
+            Life::PoweredOff => self.stop(Fault::PoweredOff),
+            Life::Exited => self.stop(Fault::Stopped),
+            Life::Starting(start) => {
+                let is_wiped = std::mem::take(&mut self.is_wiped);
+                self.down = Some(Fault::Starting(if is_wiped { Start::Empty } else { start }));
             }
-            Fact::Crashed => self.stop(Fault::PoweredOff),
-            Fact::Exited { .. } => self.stop(Fault::Stopped),
-            Fact::Moved { .. } => self.next_start = self.next_start.max(Some(Start::Moved)),
-            Fact::Upgraded { .. } => self.next_start = self.next_start.max(Some(Start::Upgraded)),
-            Fact::Started { .. } => {
-                let usual = if self.killed_at == Some(at) { Start::Restart } else { Start::Plain };
-                self.down = Some(Fault::Starting(self.next_start.take().unwrap_or(usual)));
-            }
-            Fact::Ready { .. } => {
+            Life::Running => {
                 self.down = None;
                 self.is_loading = false;
             }
-            Fact::Paused | Fact::Resumed => self.is_frozen = *fact == Fact::Paused,
-            Fact::ConnectingToMaster { ip, port, .. } => {
-                self.follow(scene.node_listening_at(Addr { ip: *ip, port: *port }));
-            }
-            Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } => self.lead(),
-            Fact::DiskFull | Fact::DiskFreed => self.set(Fault::DiskFull, *fact == Fact::DiskFull),
-            Fact::DiskSlowed { by } => {
-                self.faults.retain(|fault| !matches!(fault, Fault::SlowDisk(_)));
-                self.set(Fault::SlowDisk(*by), *by > Dur::ZERO);
-            }
-            Fact::ErrorSet { command, .. } => self.set(Fault::Fails(command.clone()), true),
-            Fact::ErrorUnset { command } => self.set(Fault::Fails(command.clone()), false),
-            Fact::ClockJumped { by_ms } => {
-                let mut offset = *by_ms;
-                for fault in self.faults.extract_if(.., |it| matches!(it, Fault::Clock(_))) {
-                    if let Fault::Clock(earlier) = fault {
-                        offset += earlier;
-                    }
-                }
-                self.set(Fault::Clock(offset), offset != 0);
-            }
-            Fact::Sentinel(news) => self.set(Fault::Tilt, news.event == Kind::Tilt),
-            _ => {}
         }
     }
 
@@ -370,16 +351,9 @@ impl<'a> NodeReader<'a> {
         }
     }
 
-    fn set(&mut self, fault: Fault, is_in_force: bool) {
-        self.faults.retain(|other| *other != fault);
-        self.faults.extend(is_in_force.then_some(fault));
-    }
-
     fn stop(&mut self, fault: Fault) {
         self.down = Some(fault);
-        self.is_frozen = false;
         self.busy_until = SimTime::ZERO;
-        self.faults.retain(|fault| !matches!(fault, Fault::Tilt | Fault::Fails(_)));
         self.step = None;
         // Its files decide what it believes after the next start, and no event shows that.
         self.opinion = self.opinion.and(Some(Activity::Running));
@@ -406,7 +380,7 @@ impl<'a> NodeReader<'a> {
     fn halt(&self, at: SimTime) -> Option<Fault> {
         if self.down.is_some() {
             self.down.clone()
-        } else if self.is_frozen {
+        } else if self.condition.is_frozen {
             Some(Fault::Frozen)
         } else if self.is_loading {
             Some(Fault::Loading)

@@ -6,6 +6,7 @@ use super::Tone;
 use crate::learn::player::stage::Scene;
 use engine::base::{Dur, Localized, localized, tr};
 use engine::redis::server::refusal::Refusal;
+use engine::world::probe::conditions::{Condition, Start};
 
 /// What is wrong with a node, and what it does.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,15 +46,18 @@ pub(super) enum Fault {
     Refuses(Refusal),
 }
 
-/// What has changed since a process last ran.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Start {
-    Plain,
-    /// It was killed in the same instant.
-    Restart,
-    Upgraded,
-    Moved,
-    Empty,
+impl Fault {
+    /// Returns the faults of a condition that do not halt the process.
+    pub fn all_beside_halts(condition: &Condition) -> Vec<Fault> {
+        let Condition { disk_delay, clock_offset_ms, .. } = *condition;
+        let mut faults =
+            Vec::from_iter(condition.failing_commands.iter().cloned().map(Fault::Fails));
+        faults.extend(condition.is_in_tilt.then_some(Fault::Tilt));
+        faults.extend(condition.is_disk_full.then_some(Fault::DiskFull));
+        faults.extend((disk_delay > Dur::ZERO).then_some(Fault::SlowDisk(disk_delay)));
+        faults.extend((clock_offset_ms != 0).then_some(Fault::Clock(clock_offset_ms)));
+        faults
+    }
 }
 
 /// The hosts at the other ends of broken or slow links.

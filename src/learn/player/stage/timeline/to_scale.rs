@@ -14,7 +14,6 @@ use crate::learn::player::ink::Ink;
 use crate::learn::player::stage::{Cue, Scene, Span};
 use crate::scenario::lesson::pointer::Pointer;
 use engine::base::{Dur, Id, SimTime, tr};
-use engine::trace::Fact;
 
 /// The axis grows by this step, so that nothing on it moves with every frame.
 const AXIS_STEP: Dur = Dur::secs(5);
@@ -65,11 +64,7 @@ impl Scene<'_> {
         let events = &record[record.partition_point(|event| event.at < time.start)..];
         let masters = Vec::from_iter(self.shards().iter().map(|shard| shard.master));
         events.iter().take_while(|event| event.at < time.end).find_map(|event| {
-            let victim = match event.fact {
-                Fact::LinkCut { from, .. } => from.index(),
-                _ if event.fact.is_trouble() => event.host.index(),
-                _ => return None,
-            };
+            let victim = event.troubled_host()?.index();
             masters.contains(&victim).then_some(Attempt {
                 victim,
                 began: event.at,

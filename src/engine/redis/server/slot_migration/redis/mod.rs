@@ -18,7 +18,7 @@ use crate::params::MAX_ARCHIVED_TASKS;
 use crate::redis::request::{Command, request};
 use crate::redis::{Cx, Message, registry::NodeName, server::Server};
 use crate::resp::Value;
-use crate::trace::{ConnId, Fact, NodeId};
+use crate::trace::{ConnId, Fact, Level, NodeId};
 
 states! {
     TaskState:
@@ -237,7 +237,12 @@ impl Server {
     }
 
     pub(crate) fn cancel_task(&mut self, cx: &mut Cx<'_>, why: &str) {
-        self.fail_task(cx, &format!("Cancelled due to {why}"));
+        let why = format!("Cancelled due to {why}");
+        self.fail_task(cx, &why);
+        if let Some(task) = self.slot_migrations.task.as_ref().filter(|task| task.is_import) {
+            let slots = task.ranges.text.clone();
+            cx.note(Level::Account, || Fact::ImportCancelled { slots, why: why.into() });
+        }
         self.archive_task(cx, TaskState::Canceled);
     }
 

@@ -1,0 +1,3 @@
+//! The account of a run, from which every figure comes.
+
+pub(crate) mod operations;
