@@ -36,11 +36,13 @@ pub(crate) fn unfinished(
         unfinished.extend(operations.all.iter().filter(|operation| operation.is_running()));
     }
     let mut groups = group_alike(unfinished);
-    // A reshard matters more than a mistyped command.
+    // If there is no room for all, a reshard matters more than a mistyped command.
     groups.sort_by_key(|group| group[0].slots_moved.is_none());
     let most = if is_verbose { MAX_VERBOSE_SENTENCES } else { MAX_SENTENCES };
-    let mut sentences = Vec::from_iter(groups.iter().take(most).map(|it| group_sentence(w, it)));
     let others: usize = groups.iter().skip(most).map(Vec::len).sum();
+    groups.truncate(most);
+    groups.sort_by_key(|group| group[0].span.from);
+    let mut sentences = Vec::from_iter(groups.iter().map(|group| group_sentence(w, group)));
     if others > 0 {
         let others = counted(others, "other command", "条命令");
         sentences.push(tr!("{others} did not succeed either.", "另有 {others}没有成功。"));
@@ -74,7 +76,8 @@ fn group_sentence(w: &World, group: &[&Operation]) -> String {
     let name = name_on(w, first, &hosts);
     let mut sentences = vec![match first.failure() {
         Some(failure) => {
-            let at = since_formed(w, first.span.to).readable();
+            let earliest = group.iter().fold(first.span.to, |at, it| at.min(it.span.to));
+            let at = since_formed(w, earliest).readable();
             let why = reason(w, failure);
             if first.kind != OperationKind::Command && group.len() > 1 || group.len() > hosts.len()
             {

@@ -78,9 +78,13 @@ fn exit_text(w: &World, operation: &Operation, code: u8) -> String {
     if operation.requests.last().is_some_and(|request| request.reply.is_some()) {
         return text;
     }
-    if let Some(slots) = moved_slots(operation) {
-        let slots = counted(slots, "slot", "个槽");
-        text = tr!("{text}, after moving {slots}", "{text}，迁移了 {slots}");
+    match moved_slots(operation) {
+        None => {}
+        Some(0) => text = tr!("{text}, without moving a slot", "{text}，没有迁移任何槽"),
+        Some(slots) => {
+            let slots = counted(slots, "slot", "个槽");
+            text = tr!("{text}, after moving {slots}", "{text}，迁移了 {slots}");
+        }
     }
     match operation.failure() {
         Some(failure) => tr!("{text}: {}", "{text}：{}", reason(w, failure)),
