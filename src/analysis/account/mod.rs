@@ -12,6 +12,7 @@
 //! well are defined in the engine.
 
 pub(crate) mod failovers;
+pub(crate) mod operations;
 
 use engine::base::SimTime;
 use engine::check::{Book, Outcome, Writes};

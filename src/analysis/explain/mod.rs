@@ -26,6 +26,7 @@ mod lost;
 pub(crate) mod marks;
 pub(crate) mod obstacle;
 mod obstacle_text;
+pub(crate) mod operations;
 pub(crate) mod outage;
 mod phase_table;
 pub(crate) mod prospect;

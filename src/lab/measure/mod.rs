@@ -1,6 +1,7 @@
 //! Measures one run of a scenario. `lab/metric/definitions.rs` says what each metric means.
 
 mod failovers;
+mod operations;
 mod protection;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use engine::world::World;
 use engine::world::plan::Plan;
 use failovers::add_failover_times;
 pub use failovers::moments;
+use operations::add_operation_metrics;
 pub(super) use protection::add_protection;
 
 /// Computes the metrics of a finished run.
@@ -40,6 +42,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     if w.formed_at.is_some() {
         let experience = Experience::of(w);
         add_request_metrics(&mut metrics, &experience);
+        add_operation_metrics(&mut metrics, outcome, &experience.operations);
         if overload(w).is_some() {
             add_count(&mut metrics, Metric::Overloaded, 1);
         }
@@ -136,10 +139,6 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
 }
 
 fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
-    // A reshard that fails early is not a quick one.
-    if let Some(tool) = experience.tool.as_ref().filter(|tool| tool.failure.is_none()) {
-        add_time(metrics, Metric::ReshardTime, tool.span.length(), tool.span.is_over);
-    }
     if experience.requests() > 0 {
         let share = experience.total.failed as f64 / experience.requests() as f64;
         metrics.insert(Metric::FailedShare.name(), Some(share));

@@ -1,7 +1,6 @@
 //! The moments that matter in a run, between which Enter moves.
 
 use super::failovers::detection_times;
-use super::landmarks::is_turning_point;
 use super::{outline::Outline, stage::RunMoment};
 use crate::scenario::console::steps;
 use engine::base::{Dur, SimTime};
@@ -62,7 +61,7 @@ impl RunMoment<'_> {
             }
         }
         let record = self.timeline.record().iter();
-        times.extend(record.filter(|event| is_turning_point(&event.fact)).map(|event| event.at));
+        times.extend(record.filter(|event| event.fact.is_turning_point()).map(|event| event.at));
         for failover in self.accounts.failovers(self.timeline) {
             let [suspected, failed] = detection_times(&failover);
             let is_false_alarm = failover.abandoned.is_some() && failed.is_none();

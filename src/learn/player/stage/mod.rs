@@ -73,7 +73,9 @@ use self::{
 };
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
 use crate::analysis::account::failovers::{FailoverEvent, FailoverRecord};
+use crate::analysis::account::operations::Operations;
 use crate::analysis::explain::prospect::Prospect;
+use crate::learn::player::coach::WatchedRun;
 use crate::learn::player::typed_commands::TypedCommands;
 use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Bytes, Dur, Lang, SimTime, tr};
@@ -177,6 +179,7 @@ struct SceneCache<'a> {
     hosts_by_name: OnceCell<BTreeMap<&'a str, usize>>,
     port_counts: OnceCell<BTreeMap<u16, usize>>,
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<FailoverEvent>>>,
+    operations: OnceCell<Operations>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }
 
@@ -305,6 +308,14 @@ impl<'a> Scene<'a> {
         let record = self.timeline.record();
         let past = &record[..record.partition_point(|event| event.at <= self.now())];
         &past[past.partition_point(|event| event.at < from)..]
+    }
+
+    fn watched_run(&self) -> WatchedRun<'a> {
+        WatchedRun { timeline: self.timeline, accounts: self.accounts }
+    }
+
+    fn operations(&self) -> &Operations {
+        self.derived.operations.get_or_init(|| self.accounts.operations(self.timeline))
     }
 
     fn ago(&self, span: Dur) -> SimTime {
