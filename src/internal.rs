@@ -99,6 +99,7 @@ pub mod limits {
 }
 
 pub mod player {
+    pub use crate::learn::player::branch::Branch;
     pub use crate::learn::player::path::solution_lines;
     pub use crate::learn::player::transcript::transcript;
 }

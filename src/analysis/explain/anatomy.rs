@@ -3,7 +3,7 @@
 use super::recap::Recap;
 use super::{Failover, rules_at, words};
 use crate::analysis::account::failovers::{
-    Answer, AttemptRecord, FailoverReader, FailoverRecord, TracedRun,
+    Answer, AttemptRecord, FailoverRecord, Failovers, TracedRun,
 };
 use engine::base::{SimTime, tr};
 use engine::redis::registry::Registry;
@@ -47,16 +47,20 @@ pub(crate) struct ChainLink<'a> {
 /// order, then the failed ones.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
     let run = TracedRun { trace, names, plan };
-    let reader = FailoverReader::of(run);
-    let tried = reader.notable().into_iter().filter(|it| it.is_won() || it.is_failed());
+    views(run, &Failovers::of(run))
+}
+
+/// Like [`failovers`], from an account.
+pub(crate) fn views(run: TracedRun<'_>, all: &Failovers) -> Vec<Failover> {
+    let tried = all.notable().into_iter().filter(|it| it.is_won() || it.is_failed());
     tried.filter_map(|record| Failover::of(record, &Recap::of(record, run))).collect()
 }
 
 /// Returns the [`failovers`] of a world and then its unreplaced masters, each with its recap.
-pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
+pub(crate) fn analyse(w: &World, failovers: &Failovers) -> Vec<(Failover, Recap)> {
     let run = TracedRun::of(w);
     let mut all = Vec::new();
-    for record in FailoverReader::of(run).notable() {
+    for record in failovers.notable() {
         let recap = Recap::of(record, run);
         all.extend(Failover::of(record, &recap).map(|failover| (failover, recap)));
     }

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use super::recap::KeyMoment;
 use crate::analysis::account::failovers::{
-    AttemptRecord, EventKind, FailoverEvent, FailoverReader, FailoverRecord, SecondMaster,
-    TracedRun,
+    AttemptRecord, EventKind, FailoverEvent, FailoverRecord, Failovers, SecondMaster, TracedRun,
 };
 use crate::support::report::abbreviated_names;
 use engine::base::{SimTime, tr};
@@ -20,12 +19,12 @@ struct Timeout<'a> {
     election: Option<&'a AttemptRecord>,
 }
 
-pub(super) fn remarks(run: TracedRun<'_>, reader: &FailoverReader) -> Vec<String> {
+pub(super) fn remarks(run: TracedRun<'_>, failovers: &Failovers) -> Vec<String> {
     let mut remarks = Vec::new();
-    for &second in reader.second_masters() {
+    for &second in failovers.second_masters.iter() {
         remarks.push(describe_second_master(run, second));
     }
-    let mut all = Vec::from_iter(reader.records().iter().flat_map(|record| timeouts(record)));
+    let mut all = Vec::from_iter(failovers.records.iter().flat_map(|record| timeouts(record)));
     all.sort_by_key(|timeout| timeout.at);
     let mut split: BTreeMap<u64, Vec<HostId>> = BTreeMap::new();
     for timeout in &all {

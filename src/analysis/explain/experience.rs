@@ -1,13 +1,14 @@
 //! What a run was like apart from its failovers: requests, replication, stale reads and the work of
-//! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
+//! redis-cli. The counts come from the account, and the lag and the latency from the clients.
 
 use super::episodes::since_formed;
 use super::operations::slot_move_sentence;
 use super::outage::names;
+use crate::analysis::account::Account;
 use crate::analysis::account::operations::Operations;
 use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
 use engine::base::{Dur, Histogram, tr};
-use engine::check::ledger::clients;
+use engine::check::{Ledger, ledger::clients};
 use engine::service::Span;
 use engine::service::syncs::{SyncCause, Syncs};
 use engine::trace::HostId;
@@ -23,8 +24,8 @@ const NOTABLE_BUFFER_BYTES: u64 = 1 << 20;
 /// many times as long.
 pub(crate) const SYNC_DOMINANCE: u64 = 10;
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Experience {
+#[derive(Clone, Debug)]
+pub(crate) struct Experience<'a> {
     /// `None` without an application.
     pub readings: Option<Readings>,
     /// Whether the readings include the replicas, which those of real servers do not.
@@ -33,11 +34,11 @@ pub(crate) struct Experience {
     pub total: Period,
     /// How long the successful requests took.
     pub latencies: Histogram,
-    pub reads: u64,
-    pub stale_reads: u64,
+    /// The requests of the applications.
+    pub of_apps: Ledger,
     pub stale_ages: Histogram,
-    pub syncs: Syncs,
-    pub operations: Operations,
+    pub syncs: &'a Syncs,
+    pub operations: &'a Operations,
 }
 
 /// A part of an [`Experience`] that has its own sentence.
@@ -88,30 +89,30 @@ struct WorstGap {
     full_syncs: usize,
 }
 
-impl Experience {
-    pub fn of(w: &World) -> Experience {
+impl<'a> Experience<'a> {
+    pub fn of(w: &World, account: &'a Account) -> Experience<'a> {
         let readings = w.readings();
         let total = readings.as_ref().map(|all| Period::joined(&all.periods)).unwrap_or_default();
         let mut experience = Experience {
             has_lag_readings: readings.is_some() && !w.is_real(),
             readings,
             total,
-            syncs: Syncs::of(w),
-            operations: Operations::of(w),
-            ..Experience::default()
+            latencies: Histogram::default(),
+            of_apps: account.writes.sum(|client| client.is_app),
+            stale_ages: Histogram::default(),
+            syncs: &account.syncs,
+            operations: &account.operations,
         };
         for app in w.apps() {
             experience.latencies.add_all(&app.history.latencies);
             experience.stale_ages.add_all(&app.history.stale_ages);
-            experience.reads += app.history.counts.reads;
-            experience.stale_reads += app.history.counts.stale_reads;
         }
         experience
     }
 
     /// Returns the number of requests that have ended.
     pub fn requests(&self) -> u64 {
-        self.total.succeeded + self.total.failed
+        self.of_apps.succeeded() + self.of_apps.failed()
     }
 
     pub fn peak_buffer(&self) -> u64 {
@@ -171,10 +172,10 @@ impl Experience {
             let apps = names(w, &Vec::from_iter(apps.map(|(host, _)| host)));
             all = tr!("{all} from {apps}", "{apps} 的 {all}");
         }
-        if self.total.failed == 0 {
+        if self.of_apps.failed() == 0 {
             return tr!("None of {all} failed.", "{all}全部成功。");
         }
-        let failed = fine_percent(self.total.failed, self.requests());
+        let failed = fine_percent(self.of_apps.failed(), self.requests());
         tr!("{failed} of {all} failed.", "{all}中有 {failed} 失败。")
     }
 
@@ -203,8 +204,8 @@ impl Experience {
 
     fn stale_sentence(&self) -> Option<String> {
         let oldest = self.stale_ages.max()?.readable();
-        let stale = grouped(self.stale_reads);
-        let reads = counted(self.reads, "read", "次读取");
+        let stale = grouped(self.of_apps.stale_reads);
+        let reads = counted(self.of_apps.reads, "read", "次读取");
         Some(tr!(
             "{stale} of {reads} got a value that was outdated, by up to {oldest}.",
             "{reads}中有 {stale} 次读到了旧值，最多过时 {oldest}。"

@@ -1,10 +1,9 @@
 //! Finds out which masters of a run were replaced or restarted.
 
-use super::absence::{Absence, absences};
 use super::recap::Recap;
 use super::summary::Restart;
 use super::{by_command, just_before};
-use crate::analysis::account::failovers::{FailoverReader, TracedRun};
+use crate::analysis::account::failovers::{Absence, Failovers, TracedRun};
 use engine::world::World;
 use engine::world::probe::stances::Role;
 
@@ -18,19 +17,18 @@ pub(super) struct MasterFates {
 }
 
 impl MasterFates {
-    pub fn of(w: &World) -> MasterFates {
+    pub fn of(w: &World, all: &Failovers) -> MasterFates {
         if w.formed_at.is_none() {
             return MasterFates::default();
         }
         let run = TracedRun::of(w);
-        let reader = FailoverReader::of(run);
-        let recaps = reader.notable().into_iter().map(|record| Recap::of(record, run));
+        let recaps = all.notable().into_iter().map(|record| Recap::of(record, run));
         let (failovers, attempts) = recaps.partition(|recap| recap.successor.is_some());
         MasterFates {
             failovers,
             attempts,
-            restarts: restarts(w, &absences(reader.story(run), &reader.won())),
-            remarks: by_command::remarks(run, &reader),
+            restarts: restarts(w, &all.absences),
+            remarks: by_command::remarks(run, all),
         }
     }
 }

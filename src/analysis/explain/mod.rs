@@ -9,7 +9,6 @@
 //! outages and lost writes, and `causes` names the faults. `obstacle` decides why nobody replaces a
 //! master.
 
-mod absence;
 mod anatomy;
 mod by_command;
 pub(crate) mod causes;
@@ -49,7 +48,7 @@ use engine::world::plan::Plan;
 pub use crate::analysis::account::failovers::cluster::{Loser, LoserWhy, Mechanism};
 pub(crate) use crate::analysis::account::failovers::story::{failed_node, just_before, rules_at};
 pub use anatomy::{Ballot, failovers};
-pub(crate) use anatomy::{ChainLink, analyse};
+pub(crate) use anatomy::{ChainLink, analyse, views};
 pub use formation::{forms_in_part, waits_for};
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 

@@ -81,7 +81,8 @@ impl Summary {
 
     pub fn of_account(w: &World, account: Account) -> Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
-        let MasterFates { mut failovers, attempts, mut restarts, remarks } = MasterFates::of(w);
+        let MasterFates { mut failovers, attempts, mut restarts, remarks } =
+            MasterFates::of(w, &account.failovers);
         failovers.sort_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
             recap.link_to(w, &account.availability);
@@ -173,7 +174,7 @@ impl Summary {
         if !has_same_masters {
             return None;
         }
-        let experience = Experience::of(w);
+        let experience = Experience::of(w, &self.account);
         let is_main = self.account.availability.longest_outage().is_none_or(|outage| {
             experience.syncs.full() > 0
                 && experience.syncs.longest_gap() > outage.span.length() * SYNC_DOMINANCE

@@ -73,7 +73,7 @@ impl RunStory {
         let mut lines = Vec::new();
         let mut condensed = Vec::new();
         let mut begun = BTreeSet::new();
-        for operation in operations(w, events) {
+        for operation in operations(w, events, &summary.account.operations) {
             let line = StoryLine::of_operation(&operation, main);
             match routine_of(w, &operation) {
                 Some(step) if begun.insert(step) => {

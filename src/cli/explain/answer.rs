@@ -100,7 +100,9 @@ fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: Sto
     if size != StorySize::Minimal
         && let Some(headline) = summary.headline(w)
     {
-        for sentence in Experience::of(w).sentences_except(w, Some(headline.topic)) {
+        for sentence in
+            Experience::of(w, &summary.account).sentences_except(w, Some(headline.topic))
+        {
             report.text(sentence);
         }
     }

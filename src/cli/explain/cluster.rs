@@ -1,6 +1,7 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use crate::analysis::account::failovers::Failovers;
 use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
 use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use engine::base::{Lang, SimTime, tr};
@@ -8,8 +9,8 @@ use engine::rerun::first_master;
 use engine::trace::text::{denied_in, headline_in};
 use engine::world::World;
 
-pub(super) fn add(report: &mut Report, w: &World) {
-    let mut all = explain::analyse(w);
+pub(super) fn add(report: &mut Report, w: &World, failovers: &Failovers) {
+    let mut all = explain::analyse(w, failovers);
     if all.len() > MAX_IN_DETAIL {
         report.heading(tr!("The slowest failover:", "最慢的一次故障转移："));
         let slowest = all

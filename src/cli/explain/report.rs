@@ -4,7 +4,6 @@ use super::answer::{self, StorySize};
 use super::investigation::Investigation;
 use super::plan::PlanSize;
 use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
-use crate::analysis::account::operations::Operations;
 use crate::analysis::explain::operations::unfinished;
 use crate::analysis::explain::summary::Summary;
 use crate::cli::notes;
@@ -129,9 +128,9 @@ fn add_details(report: &mut Report, w: &World, summary: &Summary) {
         return;
     }
     if w.plan.has_sentinels() {
-        sentinel::add(report, w);
+        sentinel::add(report, w, &summary.account.failovers);
     } else {
-        cluster::add(report, w);
+        cluster::add(report, w, &summary.account.failovers);
     }
 }
 

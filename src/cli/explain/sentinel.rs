@@ -1,6 +1,7 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use crate::analysis::account::failovers::{Failovers, TracedRun};
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
@@ -13,8 +14,8 @@ const BAR_WIDTH: u64 = 20;
 /// The number of attempts in a row that are shown if they fail in the same way.
 const MAX_ALIKE: usize = 3;
 
-pub(super) fn add(report: &mut Report, w: &World) {
-    let all = analyse(&w.trace, &w.names, &w.plan);
+pub(super) fn add(report: &mut Report, w: &World, failovers: &Failovers) {
+    let all = analyse(TracedRun::of(w), failovers);
     let mut shown = Vec::new();
     for alike in all.chunk_by(|(a, _), (b, _)| has_failed_alike(a, b)) {
         shown.extend(alike.iter().take(MAX_ALIKE));

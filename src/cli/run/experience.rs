@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::analysis::account::Account;
 use crate::analysis::explain::experience::Experience;
 use crate::cli::json::{ms, since_formed};
 use crate::cli::signature::origin;
@@ -29,6 +30,7 @@ pub(super) fn check_chart(plan: &Plan) -> Result<(), Error> {
 /// Returns the requests over time as SVG.
 pub(super) fn chart(
     w: &World,
+    account: &Account,
     title: String,
     subtitle: String,
     source: &Source,
@@ -39,7 +41,7 @@ pub(super) fn chart(
             "--svg：运行结束时还没有可以画出的请求"
         )
     })?;
-    let experience = Experience::of(w);
+    let experience = Experience::of(w, account);
     let plot = course::plot(&[(String::new(), &[course])], experience.has_notable_lag());
     let caption = experience.request_sentence(w).unwrap_or_default();
     Ok(Chart { title, subtitle, caption, plot }
@@ -139,8 +141,8 @@ pub(super) fn requests_json(experience: &Experience) -> Option<RequestsJson> {
         periods.push(PeriodJson { succeeded, failed, lag_ms: ms(lag), lag_bytes });
     }
     Some(RequestsJson {
-        succeeded: experience.total.succeeded,
-        failed: experience.total.failed,
+        succeeded: experience.of_apps.succeeded(),
+        failed: experience.of_apps.failed(),
         latency_ms: quantiles(&experience.latencies),
         stale_age_ms: quantiles(&experience.stale_ages),
         period_ms: ms(readings.period),

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use super::operations::OperationJson;
+use crate::analysis::account::failovers::TracedRun;
 use crate::analysis::advice::json::DiagnosisJson;
 use crate::analysis::explain::episodes::Blame;
 use crate::analysis::explain::{self, Failover, experience::Experience};
@@ -150,10 +151,10 @@ struct CheckJson {
 impl<'a> RunJson<'a> {
     pub fn of(scenario: &'a Scenario, outcome: &'a Outcome, blame: &Blame) -> Self {
         let w = &outcome.world;
-        let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
-        let experience = Experience::of(w);
         let ending = Ending::of_run(outcome);
         let summary = ending.summary();
+        let failovers = explain::views(TracedRun::of(w), &summary.account.failovers);
+        let experience = Experience::of(w, &summary.account);
         RunJson {
             header: HeaderJson {
                 scenario: &scenario.name,
@@ -171,7 +172,7 @@ impl<'a> RunJson<'a> {
             losses: LossJson::all(w, &summary, blame),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
-            operations: OperationJson::all(outcome, &experience.operations),
+            operations: OperationJson::all(outcome, experience.operations),
             known_failures: MixedCluster::of_run(w).known_failures(),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
             writes: WritesJson::of(w, &summary.account.writes),

@@ -21,6 +21,7 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::run_to_end;
 use super::servers::{self, ServerOptions};
+use crate::analysis::account::Account;
 use crate::scenario::{Scenario, Source};
 use crate::support::files::{path_error, replace_file, replace_with};
 use engine::base::{Error, Lang, tr};
@@ -167,6 +168,12 @@ fn write_chart(
 ) -> Result<(), Error> {
     let Some(path) = &args.svg else { return Ok(()) };
     let w = &outcome.world;
-    let svg = experience::chart(w, report::verdict(outcome), title(scenario, w.seed), source)?;
+    let svg = experience::chart(
+        w,
+        &Account::of_run(outcome),
+        report::verdict(outcome),
+        title(scenario, w.seed),
+        source,
+    )?;
     replace_file(path, svg.as_bytes())
 }

@@ -51,25 +51,25 @@ struct RunReport<'a> {
     world: &'a World,
     /// The arguments with which another command repeats the run.
     arguments: &'a str,
-    summary: Summary,
+    summary: &'a Summary,
     ending: Ending<'a>,
     writes: Writes,
-    experience: Experience,
+    experience: Experience<'a>,
 }
 
 /// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
 pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Report {
     let world = &outcome.world;
     let ending = Ending::of_run(outcome);
-    let summary = ending.summary();
+    let summary = &ending.summary();
     let writes = Writes::of(world, &summary.account);
-    let experience = Experience::of(world);
+    let experience = Experience::of(world, &summary.account);
     let run =
         RunReport { scenario, outcome, world, arguments, summary, ending, writes, experience };
     if output::report().is_verbose() {
         return run.full_report();
     }
-    let mut story = RunStory::of(world, &run.summary);
+    let mut story = RunStory::of(world, run.summary);
     // A lesson's narration describes the player's screen.
     if scenario.lesson.is_none()
         && run.summary.failovers.is_empty()
@@ -130,7 +130,7 @@ impl RunReport<'_> {
         self.summary.add_conditions(&mut report);
         report.table(story);
         if layout != Layout::Minimal && self.needs_table_of_outages() {
-            outages::add_table(&mut report, self.world, &self.summary);
+            outages::add_table(&mut report, self.world, self.summary);
         }
         if layout == Layout::WithChart {
             self.add_requests(&mut report);
@@ -139,8 +139,8 @@ impl RunReport<'_> {
         if layout != Layout::Minimal {
             self.add_replication(&mut report);
         }
-        outages::add_clients(&mut report, self.world, &self.summary);
-        causes::add_losses(&mut report, self.world, &self.summary);
+        outages::add_clients(&mut report, self.world, self.summary);
+        causes::add_losses(&mut report, self.world, self.summary);
         self.ending.add_state(&mut report, &self.summary.lost);
         checks::add_result(&mut report, self.outcome, self.writes.has_losses());
         self.add_next_command(&mut report);
@@ -149,7 +149,7 @@ impl RunReport<'_> {
 
     /// The story describes a single outage, unless it would seem to come from a failover.
     fn needs_table_of_outages(&self) -> bool {
-        let Summary { account, failovers, .. } = &self.summary;
+        let Summary { account, failovers, .. } = self.summary;
         let outages = account.availability.outages.len();
         let is_unrelated = !failovers.is_empty() && failovers.iter().all(|it| it.outage.is_none());
         outages > 1 || (outages == 1 && is_unrelated)
@@ -159,7 +159,7 @@ impl RunReport<'_> {
         let w = self.world;
         let mut report = self.start_report();
         event_list::add(&mut report, w);
-        outages::add_table(&mut report, w, &self.summary);
+        outages::add_table(&mut report, w, self.summary);
         self.add_failovers(&mut report);
         self.summary.add_conditions(&mut report);
         self.summary.add_remarks(&mut report);
@@ -168,8 +168,8 @@ impl RunReport<'_> {
         self.add_requests(&mut report);
         self.writes.add_clients(&mut report);
         self.add_replication(&mut report);
-        outages::add_clients(&mut report, w, &self.summary);
-        causes::add_losses(&mut report, w, &self.summary);
+        outages::add_clients(&mut report, w, self.summary);
+        causes::add_losses(&mut report, w, self.summary);
         add_health(&mut report, w);
         checks::add_all(&mut report, self.outcome);
         let digest = w.trace.digest.value();
@@ -218,10 +218,10 @@ impl RunReport<'_> {
         let mut report = output::report();
         let title = title(self.scenario, self.world.seed);
         let failure = checks::failure(self.outcome);
-        let verdict = join_verdict(self.world, &self.ending, &self.summary, &self.writes);
+        let verdict = join_verdict(self.world, &self.ending, self.summary, &self.writes);
         let caveat = unsimulated::caveat([&*self.scenario.plan]);
         let is_lesson = self.scenario.lesson.is_some();
-        let operations = &self.experience.operations;
+        let operations = self.experience.operations;
         let unfinished = unfinished(self.outcome, operations, is_lesson, report.is_verbose());
         let texts =
             [&title, &verdict].into_iter().chain(&failure).chain(&caveat).chain(&unfinished);
@@ -287,7 +287,7 @@ impl RunReport<'_> {
     }
 
     fn is_calm(&self) -> bool {
-        let Summary { unformed, failovers, attempts, lost, remarks, account, .. } = &self.summary;
+        let Summary { unformed, failovers, attempts, lost, remarks, account, .. } = self.summary;
         unformed.is_none()
             && failovers.is_empty()
             && attempts.is_empty()

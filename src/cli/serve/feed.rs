@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::account::failovers::{FailoverReader, Server, TracedRun};
+use crate::analysis::account::failovers::{Server, TracedRun};
+use crate::analysis::account::{Account, AccountReader};
 use crate::analysis::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::analysis::story::operations;
 use crate::cli::output;
 use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, SimTime, tr};
-use engine::service::{Availability, RunningAvailability, Watch};
+use engine::service::{Availability, Watch};
 use engine::world::World;
 
 /// How long a promotion waits to be printed together with the end of its outage.
@@ -33,8 +34,7 @@ struct RecoveryFeed {
     /// The beginnings of the outages that have been printed.
     printed_outages: BTreeSet<SimTime>,
     service: Watch,
-    availability: RunningAvailability,
-    failovers: FailoverReader,
+    reader: AccountReader,
     was_down: bool,
     /// Whether a promotion has not been printed, because its outage is about to end.
     is_waiting: bool,
@@ -89,19 +89,19 @@ impl RecoveryFeed {
         if !is_back && !self.is_waiting && !has_news {
             return Vec::new();
         }
-        let (_, availability) = self.availability.read(w);
+        let account = self.reader.read(w, None);
         // Failovers come first, because the line of one also covers its outage.
-        let mut moments = self.new_failovers(w, &availability);
-        moments.extend(self.new_outages(w, &availability));
+        let mut moments = self.new_failovers(w, &account);
+        moments.extend(self.new_outages(w, &account.availability));
         moments
     }
 
-    fn new_failovers(&mut self, w: &World, availability: &Availability) -> Vec<KeyMoment> {
+    fn new_failovers(&mut self, w: &World, account: &Account) -> Vec<KeyMoment> {
+        let availability = &account.availability;
         let run = TracedRun::of(w);
-        self.failovers.read(run);
         let mut moments = Vec::new();
         self.is_waiting = false;
-        for record in self.failovers.won() {
+        for record in account.failovers.won() {
             let Some(promoted) = record.milestones.promoted else { continue };
             let outage = record.outage(availability).map(|outage| outage.span);
             if outage.is_some_and(|span| !span.is_over) && w.now() < promoted + SPREAD_TIME {

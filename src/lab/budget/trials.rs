@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::pauses::{LongPauses, Pauses};
 use super::{Cost, MeasuredCost, Tick, Trials, initial_masters};
-use crate::analysis::account::failovers::{FailoverReader, TracedRun};
+use crate::analysis::account::failovers::{Failovers, TracedRun};
 use crate::lab::binomial::share_interval;
 use crate::lab::bounds::Sample;
 use crate::lab::formed::ClusterCache;
@@ -87,7 +87,7 @@ impl TimeoutTrials {
             Script { end: at + length + Dur::ms(self.timeout) + Dur::secs(5), ..Script::default() };
         let mut run = Run::new(&Arc::new(plan), seed, Level::Headline);
         run.advance_to_end(&script, RunLength::UntilRecovered);
-        Some(FailoverReader::of(TracedRun::of(&run.world)).counts().won > 0)
+        Some(Failovers::of(TracedRun::of(&run.world)).counts().won > 0)
     }
 
     fn add_runs_with_pauses(&mut self, count: usize, tick: Tick<'_>) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Metrics, ms};
-use crate::analysis::account::failovers::{FailoverReader, FailoverRecord, TracedRun};
+use crate::analysis::account::failovers::{FailoverRecord, Failovers, TracedRun};
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::sentinel::Attempt;
 use crate::analysis::explain::{ExplainedPhase, Failover};
@@ -18,27 +18,27 @@ use engine::world::plan::Action;
 pub(super) fn add_failover_times(
     metrics: &mut Metrics,
     w: &World,
-    reader: &FailoverReader,
+    all: &Failovers,
     state: Recovery,
     availability: &Availability,
 ) {
     if w.plan.has_sentinels() {
-        add_sentinel_failovers(metrics, w, reader, state);
+        add_sentinel_failovers(metrics, w, all, state);
     } else if w.is_cluster() {
-        add_cluster_failovers(metrics, w, reader, state, availability);
+        add_cluster_failovers(metrics, w, all, state, availability);
     }
 }
 
 fn add_cluster_failovers(
     metrics: &mut Metrics,
     w: &World,
-    reader: &FailoverReader,
+    all: &Failovers,
     state: Recovery,
     availability: &Availability,
 ) {
-    let mut records = reader.notable();
+    let mut records = all.notable();
     records.retain(|record| record.is_won() || record.is_failed());
-    let last_trouble = reader.last_trouble();
+    let last_trouble = all.last_trouble;
     let is_only_one = records.len() == 1 && state == Recovery::MastersDown(1);
     for (index, &record) in records.iter().enumerate() {
         let recap = Recap::of(record, TracedRun::of(w));
@@ -59,8 +59,8 @@ fn add_cluster_failovers(
             metrics.insert(Metric::Mechanism(mechanism.name().into()).name(), Some(1.0));
         }
     }
-    if reader.counts().won == 0
-        && let Some(bound) = failover_lower_bound(w, reader, state)
+    if all.counts().won == 0
+        && let Some(bound) = failover_lower_bound(w, all, state)
     {
         metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
         metrics.insert(Metric::SlotsServed.name(), None);
@@ -168,13 +168,8 @@ fn until_end_of(span: Span, start: SimTime) -> Option<f64> {
 }
 
 /// Adds the metrics of the sentinels' first successful failover.
-fn add_sentinel_failovers(
-    metrics: &mut Metrics,
-    w: &World,
-    reader: &FailoverReader,
-    state: Recovery,
-) {
-    if let Some(record) = reader.won().first()
+fn add_sentinel_failovers(metrics: &mut Metrics, w: &World, all: &Failovers, state: Recovery) {
+    if let Some(record) = all.won().first()
         && let Some(first) = Attempt::winning(record, TracedRun::of(w))
     {
         let time = record.milestones.promoted.map(|at| at.since(record.began()));
@@ -189,7 +184,7 @@ fn add_sentinel_failovers(
             metrics.remove(&Metric::of_phase(phase::Phase::Propagation, true).name());
             metrics.remove(&Metric::of_phase(phase::Phase::FirstWrite, false).name());
         }
-    } else if let Some(bound) = failover_lower_bound(w, reader, state) {
+    } else if let Some(bound) = failover_lower_bound(w, all, state) {
         metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
         metrics.insert(Metric::NewMaster.name(), None);
     }
@@ -246,12 +241,12 @@ fn phase_lengths(
 
 /// Returns how long a failover that has no winner yet has taken at least, in ms. `None` unless one
 /// is due.
-fn failover_lower_bound(w: &World, reader: &FailoverReader, state: Recovery) -> Option<f64> {
+fn failover_lower_bound(w: &World, all: &Failovers, state: Recovery) -> Option<f64> {
     if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
     // A failover may also be measured from a delay, for which the trace has no event.
     let delays = w.step_times().filter(|(_, step)| matches!(step.action, Action::Slow { .. }));
-    let last_fault = delays.map(|(at, _)| at).chain(reader.last_trouble()).max()?;
+    let last_fault = delays.map(|(at, _)| at).chain(all.last_trouble).max()?;
     Some(ms(w.now().since(last_fault)))
 }

@@ -40,9 +40,9 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     add_bus_metrics(&mut metrics, w);
     add_client_metrics(&mut metrics, w, &account.writes);
     if w.formed_at.is_some() {
-        let experience = Experience::of(w);
+        let experience = Experience::of(w, &account);
         add_request_metrics(&mut metrics, &experience);
-        add_operation_metrics(&mut metrics, outcome, &experience.operations);
+        add_operation_metrics(&mut metrics, outcome, &account.operations);
         if overload(w).is_some() {
             add_count(&mut metrics, Metric::Overloaded, 1);
         }
@@ -140,23 +140,23 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
 
 fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
     if experience.requests() > 0 {
-        let share = experience.total.failed as f64 / experience.requests() as f64;
+        let share = experience.of_apps.failed() as f64 / experience.requests() as f64;
         metrics.insert(Metric::FailedShare.name(), Some(share));
-        add_count(metrics, Metric::FailedRequests, experience.total.failed);
+        add_count(metrics, Metric::FailedRequests, experience.of_apps.failed());
     }
     if let Some(max) = experience.latencies.max() {
         metrics.insert(Metric::LatencyMedian.name(), experience.latencies.percentile(50).map(ms));
         metrics.insert(Metric::LatencyP99.name(), experience.latencies.percentile(99).map(ms));
         metrics.insert(Metric::LatencyMax.name(), Some(ms(max)));
     }
-    if experience.reads > 0 {
+    if experience.of_apps.reads > 0 {
         let oldest = experience.stale_ages.max().unwrap_or_default();
         metrics.insert(Metric::StaleAge.name(), Some(ms(oldest)));
     }
 }
 
 fn add_replication_metrics(metrics: &mut Metrics, experience: &Experience) {
-    let syncs = &experience.syncs;
+    let syncs = experience.syncs;
     let is_in_sync = syncs.gaps.iter().all(|(_, gap)| gap.is_over);
     add_time(metrics, Metric::TimeToSync, syncs.longest_gap(), is_in_sync);
     metrics.insert(Metric::TimeToFullSync.name(), Some(ms(syncs.longest_full_gap())));

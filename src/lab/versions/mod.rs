@@ -17,7 +17,7 @@ use super::measure::measure;
 use super::metric::{self, Metric};
 use super::report::rows::TrialRow;
 use super::{budget::Trials, formed::ClusterCache};
-use crate::analysis::account::failovers::{FailoverReader, TracedRun};
+use crate::analysis::account::failovers::{Failovers, TracedRun};
 use crate::scenario::Scenario;
 use crate::support::parallel::par_map_while;
 use engine::base::Lang;
@@ -270,7 +270,7 @@ impl RunFigures {
         let world = &outcome.world;
         let metrics = Lang::En.scope(|| measure(&outcome));
         let replaced = Metric::Failovers.get(&metrics).unwrap_or_default() as usize;
-        let elections = FailoverReader::of(TracedRun::of(world)).counts().elections;
+        let elections = Failovers::of(TracedRun::of(world)).counts().elections;
         let mut phases = BTreeMap::new();
         // Later phases are not part of the outage.
         for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {

@@ -1,14 +1,14 @@
-//! Keeps what the player has worked out about a run from one frame to the next.
+//! Keeps the readers of a run's account from one frame to the next. The player has each part by
+//! itself, because the stage needs the failovers ahead of the playhead, and the rest up to it.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::failovers::FailoverCache;
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
-use crate::analysis::account::failovers::{FailoverRecord, Method};
+use crate::analysis::account::failovers::{FailoverReader, FailoverRecord, Method, TracedRun};
 use crate::analysis::account::operations::{Operations, OperationsReader};
 use crate::analysis::explain::obstacle::LostMaster;
 use engine::service::{Availability, RunningAvailability, Service};
@@ -20,7 +20,7 @@ use engine::world::time_travel::Timeline;
 pub struct Accounts {
     totals: TotalsCache,
     service: ServiceCache,
-    failovers: FailoverCache,
+    failovers: ReaderCache<FailoverReader>,
     /// What the death of each master would do.
     pub(super) protection: Protection,
     /// The world around the latest action.
@@ -67,20 +67,30 @@ impl Accounts {
 
     /// Returns the totals at the current time of the timeline.
     pub fn totals(&self, timeline: &Timeline) -> Arc<Totals> {
-        self.totals.present(timeline, &self.service, &self.failovers)
+        self.totals.present(timeline, &self.service, &self.all_failovers(timeline))
     }
 
     /// Returns the totals at the furthest time that any timeline of this run has reached, of those
     /// that this method has been given.
     pub fn known_totals(&self, timeline: &Timeline) -> Arc<Totals> {
-        self.totals.known(timeline, &self.failovers)
+        self.totals.known(timeline, &self.all_failovers(timeline))
     }
 
     /// Returns the failovers of a cluster or of sentinels, including those that lie ahead.
     pub(crate) fn failovers(&self, timeline: &Timeline) -> Vec<Arc<FailoverRecord>> {
-        let mut records = self.failovers.read(timeline);
+        let mut records = self.all_failovers(timeline);
         records.retain(|record| record.method != Method::Command);
         records
+    }
+
+    fn all_failovers(&self, timeline: &Timeline) -> Vec<Arc<FailoverRecord>> {
+        if timeline.formed_at().is_none() {
+            return Vec::new();
+        }
+        self.failovers.with(|reader| {
+            reader.read(TracedRun::known_to(timeline));
+            reader.records().to_vec()
+        })
     }
 
     /// Returns the state and the history of the service at the current time of the timeline.
@@ -88,7 +98,7 @@ impl Accounts {
         self.service.read(timeline.world())
     }
 
-    /// Returns the account that has followed the run on the screen.
+    /// Returns the reader that has followed the run on the screen.
     pub(super) fn running_availability(&self) -> RunningAvailability {
         self.service.running_availability()
     }

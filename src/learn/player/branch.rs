@@ -27,7 +27,7 @@ const MAX_START: Dur = Dur::secs(1);
 const COMMAND_STEP: Dur = Dur::ms(1);
 const CHECK_PERIOD: Dur = Dur::ms(20);
 
-pub(crate) struct Branch {
+pub struct Branch {
     /// The name that the user has given the branch.
     pub name: Option<String>,
     /// When the branch diverged from its parent.

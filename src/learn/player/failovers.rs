@@ -1,36 +1,11 @@
 //! The failovers that the stage draws. Their records come from the account, so every screen and
 //! report has the same numbers.
 
-use std::sync::{Arc, Mutex, PoisonError};
-
-use crate::analysis::account::failovers::{EventKind, FailoverReader, FailoverRecord, TracedRun};
+use crate::analysis::account::failovers::{EventKind, FailoverRecord};
 use engine::base::{Localized, SimTime, localized};
 use engine::service::Outage;
 use engine::trace::HostId;
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
-use engine::world::time_travel::Timeline;
-
-/// Keeps the reader from one frame to the next. It belongs to one run.
-#[derive(Debug, Default)]
-pub(super) struct FailoverCache(Mutex<FailoverReader>);
-
-impl Clone for FailoverCache {
-    fn clone(&self) -> FailoverCache {
-        FailoverCache(Mutex::new(self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()))
-    }
-}
-
-impl FailoverCache {
-    /// Returns the failovers as far as any timeline of the run is known, so also future ones.
-    pub fn read(&self, timeline: &Timeline) -> Vec<Arc<FailoverRecord>> {
-        if timeline.formed_at().is_none() {
-            return Vec::new();
-        }
-        let mut reader = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        reader.read(TracedRun::known_to(timeline));
-        reader.records().to_vec()
-    }
-}
 
 /// Returns the time of the first suspicion and of the first verdict. In a failover by command,
 /// these are no milestones.

@@ -1,8 +1,7 @@
-//! What a run has cost up to a moment: failed and lost writes, outages and takeovers.
+//! What the player selects from a run's account at a moment: writes, outages and takeovers.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::failovers::FailoverCache;
 use super::service_cache::ServiceCache;
 use crate::analysis::account::failovers::FailoverRecord;
 use engine::base::{Dur, SimTime};
@@ -72,10 +71,6 @@ impl Totals {
         self.writes.lost()
     }
 
-    pub fn lost_by(&self, cause: Cause) -> u64 {
-        self.losses.iter().filter(|lost| lost.cause == cause).map(|lost| lost.count).sum()
-    }
-
     /// An outage that is not over counts with its length so far.
     pub fn longest_outage(&self) -> Option<Span> {
         self.outages.iter().copied().max_by_key(|outage| outage.length())
@@ -121,7 +116,7 @@ impl TotalsCache {
         &self,
         timeline: &Timeline,
         service: &ServiceCache,
-        failovers: &FailoverCache,
+        failovers: &[Arc<FailoverRecord>],
     ) -> Arc<Totals> {
         let mut entry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let world = timeline.world();
@@ -129,12 +124,12 @@ impl TotalsCache {
             return totals;
         }
         let (_, availability) = service.read(world);
-        let totals = CacheEntry::count(timeline, world, timeline.book(), &availability, failovers);
+        let totals = CacheEntry::count(world, timeline.book(), &availability, failovers);
         entry.present = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
     }
 
-    pub fn known(&self, timeline: &Timeline, failovers: &FailoverCache) -> Arc<Totals> {
+    pub fn known(&self, timeline: &Timeline, failovers: &[Arc<FailoverRecord>]) -> Arc<Totals> {
         let mut entry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (world, book) = timeline.furthest();
         if let Some((position, totals)) = &entry.known
@@ -144,7 +139,7 @@ impl TotalsCache {
         }
         let totals = entry.find(world).unwrap_or_else(|| {
             let (_, availability) = entry.known_service.read(world);
-            CacheEntry::count(timeline, world, book, &availability, failovers)
+            CacheEntry::count(world, book, &availability, failovers)
         });
         entry.known = Some((WorldPosition::of(world), Arc::clone(&totals)));
         totals
@@ -159,11 +154,10 @@ impl CacheEntry {
     }
 
     fn count(
-        timeline: &Timeline,
         world: &World,
         book: &Book,
         availability: &Availability,
-        failovers: &FailoverCache,
+        failovers: &[Arc<FailoverRecord>],
     ) -> Arc<Totals> {
         let writes = Writes::of(world, book);
         Arc::new(Totals {
@@ -171,7 +165,7 @@ impl CacheEntry {
             losses: losses(world, &writes),
             writes,
             outages: availability.outages.iter().map(|outage| outage.span).collect(),
-            takeovers: takeovers(&failovers.read(timeline), world, availability),
+            takeovers: takeovers(failovers, world, availability),
         })
     }
 }

@@ -1,15 +1,16 @@
 //! What must be true of every account, at every moment of its run.
 
-use engine::base::{Dur, Rng};
+use engine::base::{Dur, Rng, SimTime};
 use engine::check::ledger::LossCourse;
 use engine::check::{self, Run, Script};
-use engine::redis::tools::clients::ClientSpec;
+use engine::redis::tools::clients::Client;
 use engine::rerun::readiness::{Victim, readiness};
 use engine::rerun::{Budget, OneByOne};
 use engine::service::{MIN_OUTAGE, Outage, Reason};
 use engine::trace::{Event, Fact, HostId, Level};
 use engine::world::World;
 use engine::world::plan::Action;
+use engine::world::probe::stances::Role;
 use engine::world::readings::Period;
 use slotscope::internal::account::{Account, AccountReader};
 
@@ -36,7 +37,7 @@ pub fn violations(subject: &Subject) -> Vec<String> {
     for moment in moments {
         run.advance(&scenario.script, moment);
         let w = &run.world;
-        let account = reader.read(w, Some(run.book()), &w.trace.events);
+        let account = reader.read(w, Some(run.book()));
         let mut mistakes = Vec::new();
         if account != Account::of(w, Some(run.book())) {
             mistakes.push("reading in parts differs from reading at once".into());
@@ -86,6 +87,8 @@ fn growing_figures(account: &Account) -> Vec<(String, u64)> {
     let mut figures = vec![
         ("outages".to_string(), outages.len() as u64),
         ("downtime".into(), outages.iter().map(|length| length.0).sum()),
+        ("failovers".into(), account.failovers.counts().won as u64),
+        ("elections".into(), account.failovers.counts().elections as u64),
         ("syncs".into(), account.syncs.attempts.len() as u64),
     ];
     for client in &account.writes.clients {
@@ -130,6 +133,16 @@ fn parts_that_do_not_add_up(w: &World, account: &Account) -> Vec<String> {
     if [in_groups, by_cause] != [writes.lost(); 2] || of_clients != writes.total().lost {
         mistakes.push(format!("{} writes are lost, but the groups are {groups:?}", writes.lost()));
     }
+    for failover in account.failovers.won() {
+        let phases = failover.milestones.outage_phases();
+        let length: u64 = phases.iter().map(|phase| phase.to.since(phase.from).0).sum();
+        let (Some(first), Some(last)) = (phases.first(), phases.last()) else { continue };
+        let is_whole = Some(first.from) == failover.milestones.outage_start()
+            && Some(last.to) >= failover.milestones.promoted;
+        if !is_whole || length != last.to.since(first.from).0 {
+            mistakes.push(format!("{phases:?} are not the whole of {:?}", failover.milestones));
+        }
+    }
     // The times come from the clients' own lists of acknowledgements.
     if let Some(group) = groups.iter().find(|group| group.ack_times().is_none()) {
         mistakes.push(format!("the acknowledged writes do not match the count of {group:?}"));
@@ -168,11 +181,6 @@ fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
 /// Returns for how long one master, to whose slots a client writes, has served none of them.
 fn longest_time_down(w: &World, outage: &Outage, client: HostId) -> Dur {
     let Some(affected) = outage.clients.get(&client) else { return Dur::ZERO };
-    let writes_there = match w.client(client) {
-        Some(own) if let Some(app) = own.app() => app.slots().any(|it| outage.slots.contains(it)),
-        Some(own) => !w.is_cluster() && !matches!(own.spec, ClientSpec::Writer { .. }),
-        None => true,
-    };
     let mut longest = Dur::ZERO;
     for (cause, span) in &outage.causes {
         let is_for_all = match cause.reason {
@@ -182,11 +190,25 @@ fn longest_time_down(w: &World, outage: &Outage, client: HostId) -> Dur {
             Reason::BrokenMigration | Reason::Resigned => false,
             _ => true,
         };
-        if writes_there && is_for_all {
+        if is_for_all && writes_to(w, client, cause.master, span.from) {
             longest = longest.max(span.overlap(affected.from, affected.to));
         }
     }
     longest
+}
+
+/// Returns whether a client follows failovers, and has keys in the slots that a master last had.
+fn writes_to(w: &World, client: HostId, master: HostId, at: SimTime) -> bool {
+    let Some(app) = w.client(client).and_then(Client::app) else {
+        return w.sentinel_client(client).is_some();
+    };
+    let before = w.stances.since(master, SimTime::ZERO).take_while(|(since, _)| *since <= at);
+    let claims = before.filter_map(|(_, stance)| match &stance.role {
+        Role::Master(master) => master.slots,
+        _ => None,
+    });
+    let claim = claims.last();
+    app.slots().any(|slot| claim.is_none_or(|claim| w.names.slots(claim).contains(slot)))
 }
 
 /// Returns the harms that the account of a healthy run claims.

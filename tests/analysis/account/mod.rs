@@ -1,5 +1,6 @@
 //! The laws of a run's account, in the built-in scenarios and in random ones.
 
+mod figures;
 mod laws;
 mod scenarios;
 
@@ -28,6 +29,16 @@ fn built_in_scenarios_obey_the_laws() {
 #[test]
 fn random_scenarios_obey_the_laws() {
     assert_all("The account obeys its laws.", &Subject::random(30), laws::violations);
+}
+
+#[test]
+fn built_in_scenarios_have_one_figure_for_each_name() {
+    assert_all("All outputs have the same figures.", &Subject::built_in(110), figures::differences);
+}
+
+#[test]
+fn random_scenarios_have_one_figure_for_each_name() {
+    assert_all("All outputs have the same figures.", &Subject::random(75), figures::differences);
 }
 
 #[test]

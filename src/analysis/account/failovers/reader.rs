@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use super::absence::absences;
 use super::cases::{Case, Cases, ClusterSorter, SentinelSorter};
 use super::story::{StoryIndex, TraceStory};
-use super::{FailoverRecord, by_command, cluster, sentinel};
+use super::{FailoverRecord, Failovers, SecondMaster, by_command, cluster, sentinel};
 use engine::base::{Dur, Id, SimTime};
 use engine::redis::registry::Registry;
-use engine::trace::{Event, FactId, HostId, Level, Trace};
+use engine::trace::{Event, FactId, Level, Trace};
 use engine::world::time_travel::Timeline;
 use engine::world::{World, plan::Plan};
 
@@ -35,24 +36,6 @@ impl<'a> TracedRun<'a> {
     }
 }
 
-/// A command made a replica a master while its own master was running. That is no failover.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SecondMaster {
-    pub at: SimTime,
-    pub old: HostId,
-    pub new: HostId,
-}
-
-/// The figures that all reports give for the failovers of a run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct FailoverCounts {
-    pub won: usize,
-    /// Failovers that were tried, and have no winner so far.
-    pub failed: usize,
-    /// The attempts of all failovers.
-    pub elections: usize,
-}
-
 /// Belongs to one run, whose trace only grows.
 #[derive(Clone, Debug, Default)]
 pub struct FailoverReader {
@@ -67,13 +50,6 @@ pub struct FailoverReader {
 }
 
 impl FailoverReader {
-    /// Reads a whole run.
-    pub fn of(run: TracedRun<'_>) -> FailoverReader {
-        let mut reader = FailoverReader::default();
-        reader.read(run);
-        reader
-    }
-
     /// Reads the events that are new since the last call.
     pub fn read(&mut self, run: TracedRun<'_>) {
         self.read_until(run, SimTime::MAX);
@@ -102,43 +78,16 @@ impl FailoverReader {
         &self.records
     }
 
-    /// Returns the failovers that have a winner, in the order of their promotions.
-    pub fn won(&self) -> Vec<&FailoverRecord> {
-        let mut won = Vec::from_iter(self.records.iter().map(Arc::as_ref).filter(|it| it.is_won()));
-        won.sort_by_key(|record| record.milestones.promoted);
-        won
-    }
-
-    /// Returns the failovers that reports tell of: those that are won, then the failed ones, and
-    /// then the masters of a cluster that nobody has tried to replace.
-    pub fn notable(&self) -> Vec<&FailoverRecord> {
-        let all = self.records.iter().map(Arc::as_ref);
-        let mut others = Vec::from_iter(all.filter(|it| !it.is_won() && it.is_notable()));
-        others.sort_by_cached_key(|it| (!it.is_failed(), it.cluster().map(|it| it.victim_node)));
-        [self.won(), others].concat()
-    }
-
-    pub fn counts(&self) -> FailoverCounts {
-        let mut counts = FailoverCounts::default();
-        for record in &self.records {
-            counts.won += usize::from(record.is_won());
-            counts.failed += usize::from(record.is_failed());
-            counts.elections += record.attempts.len();
-        }
-        counts
-    }
-
-    pub fn second_masters(&self) -> &[SecondMaster] {
-        &self.second_masters
-    }
-
-    /// Returns the time of the latest fault or command that could begin a failover.
-    pub fn last_trouble(&self) -> Option<SimTime> {
-        self.index.last_trouble
-    }
-
-    pub(in crate::analysis) fn story<'a>(&'a self, run: TracedRun<'a>) -> TraceStory<'a> {
-        TraceStory::new(run, &self.index)
+    /// Returns all that has been read.
+    pub fn failovers(&self, run: TracedRun<'_>) -> Failovers {
+        let mut failovers = Failovers {
+            records: self.records.clone(),
+            absences: Vec::new(),
+            second_masters: self.second_masters.clone(),
+            last_trouble: self.index.last_trouble,
+        };
+        failovers.absences = absences(TraceStory::new(run, &self.index), &failovers.won());
+        failovers
     }
 
     fn read_event(&mut self, run: TracedRun<'_>, id: FactId, e: &Event) {

@@ -23,12 +23,12 @@ fn run(scenario: &Scenario) -> World {
     scenario.run(scenario.seed, Level::Notice).world
 }
 
-fn read(w: &World) -> FailoverReader {
-    FailoverReader::of(TracedRun::of(w))
+fn read(w: &World) -> Failovers {
+    Failovers::of(TracedRun::of(w))
 }
 
 /// Reads a run while it proceeds, and compares each stage with other ways to read it.
-fn assert_laws(name: &str, scenario: &Scenario) -> FailoverReader {
+fn assert_laws(name: &str, scenario: &Scenario) -> Failovers {
     let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Notice);
     let mut in_parts = FailoverReader::default();
     let mut stages = Vec::new();
@@ -39,20 +39,20 @@ fn assert_laws(name: &str, scenario: &Scenario) -> FailoverReader {
         assert!(in_parts.counts().won >= before.won, "{name}");
         stages.push((w.now(), in_parts.records().to_vec()));
     }
-    assert_eq!(in_parts.records(), read(&w).records(), "{name}");
+    assert_eq!(in_parts.records(), read(&w).records, "{name}");
     for (time, records) in stages.into_iter().step_by(3) {
         let mut earlier = FailoverReader::default();
         earlier.read_until(TracedRun::of(&w), time);
         assert_eq!(earlier.records(), records, "{name} at {time:?}");
     }
-    in_parts
+    in_parts.failovers(TracedRun::of(&w))
 }
 
 #[test]
 fn many_failovers_read_the_same_in_parts_and_at_once() {
     for deployment in [CLUSTER, SENTINELS] {
-        let reader = assert_laws(deployment, &parse(&format!("{deployment}{PAUSES}")));
-        assert_eq!(reader.counts().won, 7, "{deployment}");
+        let failovers = assert_laws(deployment, &parse(&format!("{deployment}{PAUSES}")));
+        assert_eq!(failovers.counts().won, 7, "{deployment}");
     }
 }
 
@@ -73,10 +73,10 @@ fn built_in_scenarios_read_the_same_in_parts_and_at_once() {
 fn a_suspicion_that_is_withdrawn_is_no_failed_failover() {
     let steps =
         "end = '10s'\nstep = [{ at = '1s', do.cut = { from = 'n1', to = 'n2' }, for = '3s' }]";
-    let reader = read(&run(&parse(&format!("{CLUSTER}{steps}"))));
-    assert_eq!(reader.records().len(), 2, "each suspects the other");
-    assert!(reader.records().iter().all(|record| record.abandoned.is_some()));
-    assert!(reader.notable().is_empty());
+    let failovers = read(&run(&parse(&format!("{CLUSTER}{steps}"))));
+    assert_eq!(failovers.records.len(), 2, "each suspects the other");
+    assert!(failovers.records.iter().all(|record| record.abandoned.is_some()));
+    assert!(failovers.notable().is_empty());
 }
 
 #[test]
@@ -88,10 +88,11 @@ fn commands_that_split_the_votes_are_failed_attempts() {
     let cluster =
         "cluster = { version = 'redis-8.8', form = 'settled', config.cluster-node-timeout = 5000 }";
     let client = "client = [{ name = 'app', kind = 'app', rate = 50, in-flight = 1000 }]";
-    let reader = read(&run(&parse(&format!("end = '20s'\n{cluster}\n{client}\nstep = [{steps}]"))));
-    let counts = reader.counts();
+    let failovers =
+        read(&run(&parse(&format!("end = '20s'\n{cluster}\n{client}\nstep = [{steps}]"))));
+    let counts = failovers.counts();
     assert_eq!((counts.won, counts.failed, counts.elections), (0, 3, 3));
-    for attempt in reader.records().iter().flat_map(|record| &record.attempts) {
+    for attempt in failovers.records.iter().flat_map(|record| &record.attempts) {
         assert_eq!(attempt.ending(), Some(&AttemptEnd::NotElected));
         assert_eq!(attempt.rivals.len(), 2);
         let has_voted = |vote: &VoteRecord| {
@@ -104,9 +105,9 @@ fn commands_that_split_the_votes_are_failed_attempts() {
 #[test]
 fn a_failed_attempt_of_sentinels_is_no_election_delay() {
     for path in ["sentinel/split-vote", "sentinel/chosen-replica-dies"] {
-        let reader = read(&run(&Scenario::load(path.as_ref()).expect("a scenario")));
-        let [record] = reader.won()[..] else { panic!("{path} has one failover") };
-        assert_eq!(reader.counts().failed, 0, "{path}");
+        let failovers = read(&run(&Scenario::load(path.as_ref()).expect("a scenario")));
+        let [record] = failovers.won()[..] else { panic!("{path} has one failover") };
+        assert_eq!(failovers.counts().failed, 0, "{path}");
         assert!(record.attempts.len() > 1, "{path}");
         let longest = record.milestones.outage_phases().into_iter().max_by_key(|it| it.length());
         assert_eq!(longest.map(|it| it.phase), Some(Phase::FailedAttempt), "{path}");
@@ -133,8 +134,8 @@ fn the_first_suspicion_has_the_timeout_in_force() {
     for (deployment, steps, timeout) in cases {
         let text =
             format!("end = '25s'\n{deployment}step = [{steps}{{ at = '15s', do.kill = 'n1' }}]");
-        let reader = read(&run(&parse(&text)));
-        let suspicion = reader.won()[0].detection.suspicion.expect("a suspicion");
+        let failovers = read(&run(&parse(&text)));
+        let suspicion = failovers.won()[0].detection.suspicion.expect("a suspicion");
         assert_eq!(suspicion.timeout_ms, Some(timeout), "{steps}");
     }
 }

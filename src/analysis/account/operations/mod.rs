@@ -16,7 +16,6 @@ use engine::base::SimTime;
 use engine::redis::tools::cli::subcommand;
 use engine::service::Span;
 use engine::trace::{FactId, HostId};
-use engine::world::World;
 pub(crate) use reader::OperationsReader;
 
 /// What the operator has done since the deployment was formed, as it stood at one time.
@@ -111,13 +110,6 @@ pub(crate) struct ShutdownTimeout {
 }
 
 impl Operations {
-    /// Reads a whole run, up to its present.
-    pub fn of(w: &World) -> Operations {
-        let mut reader = OperationsReader::default();
-        reader.read(&w.trace.events, &w.names);
-        reader.at(w.now())
-    }
-
     /// Returns the operations that began at this time or later.
     pub fn since(&self, from: SimTime) -> &[Operation] {
         &self.all[self.all.partition_point(|operation| operation.span.from < from)..]

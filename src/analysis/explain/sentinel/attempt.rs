@@ -3,7 +3,7 @@
 use super::{Attempt, Outcome, clocks::clocks, votes::votes};
 use crate::analysis::account::failovers::sentinel::{Circumstance, Leadership};
 use crate::analysis::account::failovers::{
-    AttemptEnd, AttemptRecord, FailoverReader, FailoverRecord, TracedRun,
+    AttemptEnd, AttemptRecord, FailoverRecord, Failovers, TracedRun,
 };
 use crate::analysis::explain::recap::Recap;
 use engine::redis::registry::Registry;
@@ -13,14 +13,14 @@ use engine::world::plan::Plan;
 /// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
 /// events up to `Level::Notice`.
 pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
-    analyse(trace, names, plan).into_iter().map(|(attempt, _)| attempt).collect()
+    let run = TracedRun { trace, names, plan };
+    analyse(run, &Failovers::of(run)).into_iter().map(|(attempt, _)| attempt).collect()
 }
 
 /// Like [`attempts`], with a recap of each.
-pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Attempt, Recap)> {
-    let run = TracedRun { trace, names, plan };
+pub(crate) fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt, Recap)> {
     let mut all = Vec::new();
-    for record in FailoverReader::of(run).records() {
+    for record in &failovers.records {
         for view in AttemptView::all(run, record) {
             let recap = view.recap();
             all.push((view.attempt(&recap), recap));

@@ -78,11 +78,11 @@ impl NodeEventKind {
 }
 
 /// Returns all faults, repairs and commands in chronological order.
-pub(super) fn operations(w: &World, events: &[Event]) -> Vec<Operation> {
+pub(super) fn operations(w: &World, events: &[Event], commands: &Operations) -> Vec<Operation> {
     let mut all = describe_node_events(w, slow_shutdowns(w, events));
     all.extend(fault_operations(w, events));
     all.extend(delay_operations(w));
-    all.extend(command_lines(w, &Operations::of(w)));
+    all.extend(command_lines(w, commands));
     all.sort_by_key(|operation| operation.at);
     all
 }

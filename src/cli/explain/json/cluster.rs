@@ -3,11 +3,12 @@
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
+use crate::analysis::account::Account;
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Lost;
 use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
 use crate::cli::explain::cluster::mechanisms;
-use engine::service::{Availability, Service};
+use engine::service::Service;
 use engine::trace::text::{denied, headline};
 use engine::world::World;
 
@@ -99,13 +100,12 @@ struct UnservedJson {
 
 impl<'a> ClusterJson<'a> {
     /// `outlook` is the simulated forecast and plan, in sentences.
-    pub fn of(w: &'a World, outlook: &[String]) -> Self {
+    pub fn of(w: &'a World, account: &Account, outlook: &[String]) -> Self {
         let (failovers, recaps): (Vec<Failover>, Vec<Recap>) =
-            explain::analyse(w).into_iter().unzip();
-        let availability = Availability::of(w);
+            explain::analyse(w, &account.failovers).into_iter().unzip();
         let mut json = ClusterJson { failovers: Vec::new(), unserved: Vec::new() };
         for (failover, mut recap) in failovers.iter().zip(recaps) {
-            recap.link_to(w, &availability);
+            recap.link_to(w, &account.availability);
             json.failovers.push(FailoverJson::of(failover, &recap, w, outlook));
         }
         let is_told = |name: &String| {

@@ -57,10 +57,14 @@ impl<'a> ExplanationJson<'a> {
         let summary = ending.summary();
         let directory = &ending.directory;
         let deployment = if w.plan.has_sentinels() {
-            DeploymentJson::Sentinel { sentinel: SentinelJson::of(w) }
+            DeploymentJson::Sentinel { sentinel: SentinelJson::of(w, &summary.account.failovers) }
         } else {
             let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory));
-            DeploymentJson::Cluster(ClusterJson::of(w, &outlook.unwrap_or_default()))
+            DeploymentJson::Cluster(ClusterJson::of(
+                w,
+                &summary.account,
+                &outlook.unwrap_or_default(),
+            ))
         };
         ExplanationJson {
             scenario: &scenario.title,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
+use crate::analysis::account::failovers::{Failovers, TracedRun};
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::sentinel::{
     self, Attempt, Clock, Placement, Row, Vote, placements_now,
@@ -145,9 +146,9 @@ struct LostHostsJson {
 }
 
 impl<'a> SentinelJson<'a> {
-    pub fn of(w: &'a World) -> Self {
+    pub fn of(w: &'a World, failovers: &Failovers) -> Self {
         let mut attempts = Vec::new();
-        for (attempt, recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
+        for (attempt, recap) in sentinel::analyse(TracedRun::of(w), failovers) {
             attempts.push(AttemptJson::of(&attempt, &recap, w));
         }
         let mut budget = Budget::new(DEFAULT_BUDGET, &OneByOne);

@@ -60,7 +60,7 @@ pub struct Syncs {
 
 impl Syncs {
     pub fn of(w: &World) -> Syncs {
-        SyncReader::default().read(w, &w.trace.events)
+        SyncReader::default().read(w)
     }
 
     /// Counts the full synchronisations with this cause or, for `None`, the partial ones.

@@ -51,12 +51,9 @@ pub struct SyncReader {
 }
 
 impl SyncReader {
-    /// Reads the new ones among a world's events, and returns the synchronisations so far. It begins
-    /// again if the run has gone back in time.
-    pub fn read(&mut self, w: &World, events: &[Event]) -> Syncs {
-        if events.len() < self.events_read {
-            *self = SyncReader::default();
-        }
+    /// Reads the events that are new, and returns the synchronisations so far.
+    pub fn read(&mut self, w: &World) -> Syncs {
+        let events = &w.trace.events;
         let Some(formed) = w.formed_at else { return Syncs::default() };
         for event in events[self.events_read..].iter().filter(|event| event.at >= formed) {
             self.read_event(w, event);

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::analysis::account::Account;
+use crate::analysis::account::{Account, failovers::Method};
 use crate::verify::hunt::signature::Signature;
 use crate::verify::tolerance::Tolerance;
 use engine::base::Dur;
 use engine::check::{Downtime, Outcome, Violation};
 use engine::redis::data::keyspace::Databases;
-use engine::trace::{Fact, FailoverKind, sentinel};
+use engine::trace::FailoverKind;
 use engine::world::World;
 
 /// This much less downtime outweighs all less serious costs.
@@ -113,7 +113,7 @@ impl RunScore {
             (Cost::TwoMasters, downtime.with_two_masters.0),
             (Cost::Downtime, downtime.total.0),
             (Cost::FailedWrites, writes.refused + writes.unknown),
-            (Cost::Failovers, count(w, is_failover)),
+            (Cost::Failovers, unplanned_failovers(&account)),
             (Cost::FullSyncs, account.syncs.full()),
             (Cost::TimeOutOfSync, downtime.out_of_sync.0),
         ]);
@@ -170,17 +170,10 @@ impl RunScore {
     }
 }
 
-fn count(w: &World, is_meant: fn(&Fact) -> bool) -> u64 {
-    let formed = w.formed_at.unwrap_or_default();
-    w.trace.events.iter().filter(|e| e.at >= formed && is_meant(&e.fact)).count() as u64
-}
-
-fn is_failover(fact: &Fact) -> bool {
-    match fact {
-        Fact::ElectionWon { kind } => *kind == FailoverKind::Automatic,
-        Fact::Sentinel(event) => event.event == sentinel::Kind::Promoted,
-        _ => false,
-    }
+fn unplanned_failovers(account: &Account) -> u64 {
+    let won = account.failovers.won().into_iter();
+    won.filter(|it| it.method == Method::Sentinel || it.kind == FailoverKind::Automatic).count()
+        as u64
 }
 
 fn diverged_keys(w: &World) -> u64 {

@@ -1,14 +1,14 @@
 //! Finds masters that went down without being replaced, because they came back or the run ended
 //! first.
 
-use crate::analysis::account::failovers::FailoverRecord;
-use crate::analysis::account::failovers::story::TraceStory;
+use super::FailoverRecord;
+use super::story::TraceStory;
 use engine::base::{Id as _, SimTime};
 use engine::trace::{Fact, HostId};
 
 /// A period during which a master's process was not running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Absence {
+pub struct Absence {
     pub host: HostId,
     pub from: SimTime,
     /// When the process restarted. `None` if it was still down when the run ended.
