@@ -238,11 +238,11 @@ struct TwoMastersJson<'a> {
 struct StuckJson<'a> {
     /// The client.
     client: &'a str,
-    /// When its writes to the shard began to fail or wait.
+    /// When the gap began in which it was stuck.
     from_ms: f64,
-    /// When its commands stopped failing; null if they had not when the run ended.
+    /// When that gap ended; null if it had not when the run ended.
     to_ms: Option<f64>,
-    /// For how much of that time the servers accepted writes.
+    /// For how much of it its writes failed or waited, although the servers accepted writes.
     own_part_ms: f64,
     /// What the client met, as a sentence. `explain` finds the settings that would have helped.
     why: String,

@@ -42,7 +42,7 @@ static COLUMNS: [CountColumn; 12] = [
     column(localized("unavailable", "无法访问"), Visibility::UnlessZero, |c| c.unserved),
     column(localized("refused", "被拒绝"), Visibility::Always, |c| c.refused),
     column(localized("unknown", "结果不明"), Visibility::UnlessZero, |c| c.unknown),
-    column(localized("pending", "等待中"), Visibility::UnlessZero, |c| c.waiting),
+    column(localized("pending", "等待中"), Visibility::UnlessZero, |c| c.pending),
     column(localized("dropped", "未发出"), Visibility::UnlessZero, |c| c.dropped),
     column(localized("reads", "读取"), Visibility::UnlessZero, |c| c.reads),
     column(localized("failed reads", "读取失败"), Visibility::UnlessZero, |c| c.failed_reads),

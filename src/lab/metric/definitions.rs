@@ -357,8 +357,8 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Clients,
         label: |_| tr!("lost writes", "丢失的写入数"),
         meaning: localized(
-            "Writes that were acknowledged and are gone.",
-            "已经确认、后来却丢失的写入。",
+            "Writes of clients and commands that were acknowledged and are gone.",
+            "客户端和命令的写入中，已经确认、后来却丢失的那些。",
         ),
     },
     Definition {

@@ -64,7 +64,7 @@ fn requests_without_one_fate(w: &World, account: &Account) -> Vec<String> {
     let mut mistakes = Vec::new();
     for client in &account.writes.clients {
         let it = &client.ledger;
-        let has_one_fate = it.sent == it.acked + it.refused + it.unknown + it.waiting;
+        let has_one_fate = it.sent == it.acked + it.refused + it.unknown + it.pending;
         if !has_one_fate || it.acked != it.kept + it.lost + it.unserved {
             mistakes.push(format!("the requests do not add up: {it:?}"));
         }

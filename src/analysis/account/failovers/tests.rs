@@ -34,9 +34,9 @@ fn assert_laws(name: &str, scenario: &Scenario) -> Failovers {
     let mut stages = Vec::new();
     while w.now() < SimTime::ZERO + LONGEST_RUN {
         w.run_for(Dur::ms(1700));
-        let before = in_parts.counts();
+        let before = in_parts.failovers(TracedRun::of(&w)).counts();
         in_parts.read(TracedRun::of(&w));
-        assert!(in_parts.counts().won >= before.won, "{name}");
+        assert!(in_parts.failovers(TracedRun::of(&w)).counts().won >= before.won, "{name}");
         stages.push((w.now(), in_parts.records().to_vec()));
     }
     assert_eq!(in_parts.records(), read(&w).records, "{name}");

@@ -42,7 +42,7 @@ pub use tally::{LossGroup, WriterLoss};
 pub use write_set::{WriteSet, unreplicated};
 pub use writes::{ClientWrites, Writes};
 
-/// Counts of requests. `sent` is the sum of `acked`, `refused`, `unknown` and `waiting`.
+/// Counts of requests. `sent` is the sum of `acked`, `refused`, `unknown` and `pending`.
 /// `acked` is the sum of `kept`, `lost` and `unserved`.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Ledger {
@@ -55,7 +55,7 @@ pub struct Ledger {
     /// Never answered, so possibly executed.
     pub unknown: u64,
     /// Still in flight.
-    pub waiting: u64,
+    pub pending: u64,
     /// Reads and writes that were never sent, because too many were in flight.
     pub dropped: u64,
     /// Acknowledged, and present on the node that now serves the slot.
@@ -103,7 +103,7 @@ impl Ledger {
         self.acked += other.acked;
         self.refused += other.refused;
         self.unknown += other.unknown;
-        self.waiting += other.waiting;
+        self.pending += other.pending;
         self.dropped += other.dropped;
         self.kept += other.kept;
         self.lost += other.lost;

@@ -138,7 +138,7 @@ impl Writes {
 
 /// Returns what a client itself knows about its requests. `None` for other hosts.
 fn requests_of(w: &World, host: HostId) -> Option<ClientWrites> {
-    let (sent, waiting) = match w.hosts[host].program.as_ref()? {
+    let (sent, pending) = match w.hosts[host].program.as_ref()? {
         Program::Client(client) => {
             let sent = client.app().map_or(client.writes.len() as u64, |it| it.history.counts.sent);
             (sent, client.writes_in_flight())
@@ -153,7 +153,7 @@ fn requests_of(w: &World, host: HostId) -> Option<ClientWrites> {
         acked,
         refused,
         unknown,
-        waiting,
+        pending,
         dropped,
         reads,
         failed_reads,
