@@ -186,6 +186,9 @@ fn describe_handover() -> BTreeMap<Phase, String> {
 /// Describes the phases from the election on. `attempt` is the one that decided.
 fn describe_promotion(winner: &str, attempt: Option<&AttemptRecord>) -> BTreeMap<Phase, String> {
     let votes = match attempt {
+        Some(&AttemptRecord { received: 1, needed: Some(needed), .. }) => {
+            tr!("1 vote for {winner}, {needed} needed", "{winner} 得到 1 票，需要 {needed} 票")
+        }
         Some(&AttemptRecord { received, needed: Some(needed), .. }) => tr!(
             "{} votes for {winner}, {} needed",
             "{winner} 得到 {} 票，需要 {} 票",

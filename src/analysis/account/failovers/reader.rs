@@ -109,12 +109,14 @@ impl FailoverReader {
         won
     }
 
-    /// Returns the failovers that reports tell of: those that are won, then the failed ones, and
-    /// then the masters of a cluster that nobody has tried to replace.
+    /// Returns the failovers that reports tell of: those that are won, the failed ones, the masters
+    /// of a cluster that nobody has tried to replace, and last the failed handovers.
     pub fn notable(&self) -> Vec<&FailoverRecord> {
         let all = self.records.iter().map(Arc::as_ref);
         let mut others = Vec::from_iter(all.filter(|it| !it.is_won() && it.is_notable()));
-        others.sort_by_cached_key(|it| (!it.is_failed(), it.cluster().map(|it| it.victim_node)));
+        others.sort_by_cached_key(|it| {
+            (it.milestones.is_planned(), !it.is_failed(), it.cluster().map(|it| it.victim_node))
+        });
         [self.won(), others].concat()
     }
 

@@ -16,7 +16,7 @@ const PAUSES: &str = "end = '200s'
 const LONGEST_RUN: Dur = Dur::secs(200);
 
 fn parse(text: &str) -> Scenario {
-    crate::scenario::parse("t", text, "".as_ref()).expect("a scenario")
+    crate::scenario::parse("t", &format!("title = 't'\n{text}"), "".as_ref()).expect("a scenario")
 }
 
 fn run(scenario: &Scenario) -> World {

@@ -1,10 +1,10 @@
 //! Why the winner of a cluster's election did not ask for votes sooner.
 
 use crate::analysis::account::failovers::FailoverRecord;
-use crate::analysis::account::failovers::story::{TraceStory, earlier_by};
+use crate::analysis::account::failovers::story::{TraceStory, earlier_by, marked_as_failed};
 use engine::base::{Dur, SimTime};
 use engine::redis::rules::election_retry_ms;
-use engine::trace::{Event, Fact, HostId};
+use engine::trace::{Event, Fact, HostId, NodeId};
 
 /// A replica normally learns of FAIL, and then schedules its election, within this time.
 const USUAL_DELAY: Dur = Dur::secs(1);
@@ -24,13 +24,13 @@ pub struct Delays {
 }
 
 impl Delays {
-    pub(super) fn of(story: TraceStory<'_>, record: &FailoverRecord) -> Delays {
+    pub(super) fn of(story: TraceStory<'_>, record: &FailoverRecord, victim: NodeId) -> Delays {
         let times = &record.milestones;
         let Some((winner, scheduled)) = record.winner_host().zip(times.scheduled) else {
             return Delays::default();
         };
-        let mut events = record.events_between(record.began(), scheduled).iter();
-        let Some(informed) = events.find(|e| e.host == winner && e.kind.is_verdict()) else {
+        let knows = |e: &&Event| e.host == winner && marked_as_failed(&e.fact) == Some(victim);
+        let Some(informed) = story.events(record.began(), scheduled).find(knows) else {
             return Delays::default();
         };
         let is_unusual = |time: &Dur| *time > USUAL_DELAY;

@@ -23,7 +23,7 @@ pub use mechanism::Mechanism;
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterDetails {
     pub victim_node: NodeId,
-    /// Whether the victim was marked FAIL, or is suspected and not running.
+    /// Whether a quorum marked the victim FAIL, or is suspected and not running.
     pub is_victim_lost: bool,
     /// Whether the cluster refused writes from FAIL on.
     pub is_cluster_down: bool,
@@ -88,9 +88,10 @@ pub(super) fn record(
 
 fn detection(story: TraceStory<'_>, record: &FailoverRecord, window: FailoverWindow) -> Detection {
     let mut detection = record.detection;
-    for e in record.events_between(window.from, window.won.unwrap_or(window.to)) {
-        match e.kind {
-            EventKind::Suspects if detection.suspicion.is_none() => {
+    // If a master is replaced twice, its detection is among the events of the first failover.
+    for e in story.events(window.from, window.won.unwrap_or(window.to)) {
+        match e.fact {
+            Fact::Pfail { node } if node == window.victim_node && detection.suspicion.is_none() => {
                 detection.suspicion = Some(FirstSuspicion {
                     by: e.host,
                     at: e.at,
@@ -99,7 +100,7 @@ fn detection(story: TraceStory<'_>, record: &FailoverRecord, window: FailoverWin
                     replica_ms: None,
                 });
             }
-            EventKind::Condemns { reports: Some(count), needed } => {
+            Fact::FailQuorum { node, reports: count, needed } if node == window.victim_node => {
                 detection.agreement.get_or_insert(Agreement { by: e.host, count, needed });
             }
             _ => {}
@@ -148,7 +149,7 @@ fn details(
     let losers = losers::losers(story, record, window, efforts);
     let chain = causal_chain(story, record, served);
     let links = chain.iter().filter_map(|&id| story.trace.get(id));
-    let is_condemned = record.first_time(EventKind::is_verdict).is_some();
+    let is_condemned = record.first_time(|it| matches!(it, EventKind::Condemns { .. })).is_some();
     let is_gone = record.abandoned.is_none() && !story.is_running(window.victim, window.to);
     let scheduling = window.winner.zip(record.milestones.scheduled);
     ClusterDetails {
@@ -158,7 +159,7 @@ fn details(
         winning_plan,
         mechanisms: mechanism::mechanisms(story, window, record.contest(), &losers),
         losers,
-        delays: Delays::of(story, record),
+        delays: Delays::of(story, record, window.victim_node),
         is_served_by_state: served.is_some() && record.first_write.is_none(),
         chain_timeouts: links.map(|e| story.node_timeout(e.host, e.at)).collect(),
         chain,

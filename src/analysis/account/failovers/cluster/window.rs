@@ -79,13 +79,13 @@ fn end_of_window(story: TraceStory<'_>, done: SimTime, winner: HostId) -> SimTim
 
 /// Returns the time of the delay that explains the first suspicion, or else of that suspicion.
 fn start_without_fault(story: TraceStory<'_>, window: FailoverWindow) -> Option<SimTime> {
-    let since = match window.won {
-        Some(won) => story.became_master(window.victim, won),
-        None => Some(window.from),
+    let suspicion = match window.won {
+        Some(won) => story
+            .became_master(window.victim, won)
+            .and_then(|since| first_lasting_suspicion(story, window, since))
+            .or_else(|| first_lasting_suspicion(story, window, SimTime::ZERO))?,
+        None => first_lasting_suspicion(story, window, window.from)?,
     };
-    let suspicion = since
-        .and_then(|since| first_lasting_suspicion(story, window, since))
-        .or_else(|| first_lasting_suspicion(story, window, SimTime::ZERO))?;
     let timeout = story.node_timeout(suspicion.host, suspicion.at);
     Some(story.delayed_since(window.victim, suspicion.at, timeout).unwrap_or(suspicion.at))
 }

@@ -306,25 +306,22 @@ fn phases_are_those_of_explain() {
 
 #[test]
 fn the_silence_has_the_timeout_that_was_in_force() {
-    let scenario =
-        parse("end = '60s'\ncluster = { form = 'settled', config.cluster-node-timeout = 5000 }");
-    let mut player = Player::of(&scenario);
-    let set_timeout = |player: &mut Player, ms: u64| {
+    let mut text = "end = '20s'
+        cluster = { form = 'settled', config.cluster-node-timeout = 5000 }
+        step = [{ at = '2s', do.kill = 'n1' },"
+        .to_string();
+    for (at, timeout) in [("1s", 2000), ("9s", 7000)] {
         for node in 2..=6 {
-            player.enter(&format!("n{node} config set cluster-node-timeout {ms}"));
+            let run = format!("CONFIG SET cluster-node-timeout {timeout}");
+            text +=
+                &format!("{{ at = '{at}', do.command = {{ node = 'n{node}', run = '{run}' }} }},");
         }
-    };
-    let rule = |player: &Player| {
+    }
+    let mut player = Player::of(&parse(&format!("{text}]")));
+    for time in [3000, 10_000] {
+        player.go(time);
         let scene = player.scene();
-        let story = scene.story().expect("a failover");
-        scene.rule_of(story.steps[0], story).remove(0)
-    };
-    player.go(1000);
-    set_timeout(&mut player, 2000);
-    player.go(2000);
-    player.enter("kill n1");
-    player.go(3000);
-    assert_eq!(rule(&player), "cluster-node-timeout: 2 s", "during the silence");
-    player.go(10_000);
-    assert_eq!(rule(&player), "cluster-node-timeout: 2 s", "after the failover");
+        let story = scene.tell(scene.attempts()[0]);
+        assert_eq!(scene.rule_of(story.steps[0], &story)[0], "cluster-node-timeout: 2 s");
+    }
 }
