@@ -233,7 +233,7 @@ impl Run {
         for paragraph in report.split("\n\n") {
             let lines = paragraph.lines().map(str::trim);
             // Quoted lines are the servers' own, and tables and such lists are about earlier times.
-            let lines = lines.take_while(|line| !line.starts_with("What holds up the failover"));
+            let lines = lines.take_while(|line| !line.starts_with("What held up the failover"));
             for line in lines.filter(|line| !line.starts_with('>') && !line.contains("  ")) {
                 sentences.extend(line.split_inclusive(". ").map(str::trim));
             }

@@ -121,7 +121,7 @@ fn the_first_suspicion_has_the_timeout_in_force() {
     let to_replicas = |at, run| ["n4", "n5", "n6"].map(|node| command(at, node, run)).concat();
     let shorten = to_replicas("1s", "CONFIG SET cluster-node-timeout 400");
     let rewrite = to_replicas("2s", "CONFIG REWRITE");
-    let restart = "{ at = '3s', do.restart = ['n4', 'n5', 'n6'] },";
+    let restart = "{ at = '3s', do.kill = ['n4', 'n5', 'n6'], for = '200ms' },";
     let set = "SENTINEL SET mymaster down-after-milliseconds 3000";
     let lengthen = ["s1", "s2", "s3"].map(|node| command("1s", node, set)).concat();
     let cases = [
