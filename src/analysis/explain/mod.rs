@@ -3,11 +3,11 @@
 //!
 //! The [account](crate::analysis::account::failovers) has the record of each failover, and this
 //! module words it. Functions that explain the current state of a run, such as [`waits_for`], also
-//! look at the nodes themselves. Start with [`Failover`], then `recap`. `steps` says what determined
-//! each phase, and `words` has the other sentences. [`sentinel`] does the same for failovers by
-//! sentinels. `summary` condenses both for reports. `grounds` and `losses` say what was behind
-//! outages and lost writes, and `causes` names the faults. `obstacle` decides why nobody replaces a
-//! master.
+//! look at the nodes themselves. Start with [`Failover`], then `recap`. `steps` says what
+//! determined each phase, and `words` has the other sentences. [`sentinel`] does the same for
+//! failovers by sentinels. `summary` condenses both for reports. `grounds` and `losses` say what
+//! was behind outages and lost writes, and `causes` names the faults. `obstacle` decides why nobody
+//! replaces a master.
 
 mod absence;
 mod anatomy;

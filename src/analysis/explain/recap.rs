@@ -12,8 +12,8 @@ use engine::trace::text::headline_in;
 use engine::trace::{Fact, FactId};
 use engine::world::World;
 
-/// The wording of a [`FailoverRecord`], or of what real logs show of a failover. Whatever is unknown
-/// is left out of the sentences.
+/// The wording of a [`FailoverRecord`], or of what real logs show of a failover. Whatever is
+/// unknown is left out of the sentences.
 #[derive(Clone, Debug, Default)]
 pub struct Recap {
     pub milestones: Milestones,

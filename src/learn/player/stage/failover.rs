@@ -86,7 +86,7 @@ impl Scene<'_> {
         self.failovers.iter().map(Arc::as_ref).filter(|record| record.is_won_by(self.now()))
     }
 
-    /// Returns what the nodes have done about a master between two times, in the order of the trace.
+    /// Returns what the nodes have done about a master between two times, in order.
     pub(super) fn events_about(
         &self,
         victim: usize,

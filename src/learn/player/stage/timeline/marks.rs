@@ -1,4 +1,4 @@
-//! What each node does in a failover, and the messages between them. Each is an event of its record.
+//! What each node does in a failover, and the messages between them. All are from its record.
 
 use super::Story;
 use super::state::{Activity, Defeat};
