@@ -255,7 +255,7 @@ fn a_reshard_takes_as_long_as_its_data_needs() {
     let seconds = |size: &str, atomic: bool| {
         let options = format!("--set data.size={size} --set step.0.do.redis-cli.atomic={atomic}");
         let report = run_text(&[reshard], &options).out;
-        let (_, rest) = report.split_once("reshard` took ").expect("the time of the reshard");
+        let (_, rest) = report.split_once("reshard` moved 20 slots in ").expect("the time of the reshard");
         rest.split(' ').next().and_then(|time| time.parse::<f64>().ok()).expect("seconds")
     };
     let key_by_key = seconds("80gb", false);

@@ -23,7 +23,7 @@ pub(super) enum Work {
     Export(Box<SlotSet>),
     /// It has no reply unless it fails.
     Shutdown,
-    /// A command such as SUBSCRIBE. It is done with its first reply, although redis-cli never exits.
+    /// A command such as SUBSCRIBE. It is done with its first reply, although redis-cli goes on.
     Listen,
 }
 
