@@ -1,4 +1,4 @@
-//! The causes of lost writes, and the faults behind a harm, as `run` and `explain` print them.
+//! The causes of lost writes, and the faults behind a harm, in the JSON of `run` and `explain`.
 
 use crate::support::job::Job;
 use serde::Serialize;
@@ -9,7 +9,8 @@ use crate::analysis::explain::episodes::{self, Blame, Episode};
 use crate::analysis::explain::losses::{Removal, ack_period, loss_events, removal};
 use crate::analysis::explain::summary::Summary;
 use crate::analysis::hindsight;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::analysis::report::causes::ack_node;
+use crate::support::report::counted;
 use engine::base::{halt, tr};
 use engine::check::ledger::{LossGroup, LostData};
 use engine::check::recovery::RunLength;
@@ -17,11 +18,6 @@ use engine::check::{Outcome, Script};
 use engine::rerun::{Budget, OneByOne};
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind, Miss};
-
-/// The number of groups of lost writes that get a row without `-v`.
-const MAX_LOSSES: usize = 2;
-/// The events that reruns may take, unless `--budget` says otherwise. They take a few seconds.
-pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
 
 /// Finds the faults of each outage and loss. After Ctrl-C, and for real servers, it reruns nothing.
 pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, events: u64) -> Blame {
@@ -32,49 +28,6 @@ pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, event
     let found = halt::catch(|| within(Budget::new(events, &job)));
     job.bar.finish_and_clear();
     found.unwrap_or_else(|_| within(Budget::new(0, &OneByOne)))
-}
-
-/// Adds a row for each group of lost writes. Without `-v`, the smaller ones share the last row.
-pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
-    let mut losses = summary.losses.clone().unwrap_or_default();
-    let has_room = report.is_verbose() || losses.len() <= MAX_LOSSES + 1;
-    let rest = if has_room { Vec::new() } else { losses.split_off(MAX_LOSSES) };
-    losses.sort_by_key(|lost| lost.ack_times());
-    let mut table = Table::new([
-        Column::right(tr!("lost", "丢失")),
-        Column::fixed(tr!("client got OK at", "客户端收到 OK")),
-        Column::fixed(tr!("from", "来自")),
-        Column::right(tr!("then", "随后")),
-        Column::left(tr!("what happened", "发生了什么")),
-    ]);
-    for lost in &losses {
-        let mut writes = vec![grouped(lost.count), ack_period(w, lost), ack_node(w, lost)];
-        for (at, event) in loss_events(w, lost.loss) {
-            let at = at.map(|at| episodes::since_formed(w, at).readable());
-            table.row(writes.into_iter().chain([at.unwrap_or_default(), event]));
-            writes = vec![String::new(); 3];
-        }
-    }
-    if !rest.is_empty() {
-        let mut cells = vec![Cell::from(grouped(rest.iter().map(|lost| lost.count).sum::<u64>()))];
-        cells.resize(4, Cell::default());
-        cells.push(Cell::new(
-            Tone::Dim,
-            tr!("in {} smaller groups: -v", "另有 {} 组：-v", rest.len()),
-        ));
-        table.row(cells);
-    }
-    if !losses.is_empty() {
-        report.blank();
-        report.table(table);
-    }
-    report.blank();
-}
-
-fn ack_node(w: &World, lost: &LossGroup) -> String {
-    let known = lost.loss.acked_by.filter(|&node| w.hosts.get(node).is_some());
-    let node = known.map_or("?", |node| w.names.host_name(node));
-    if lost.is_of_commands { tr!("{node} (command)", "{node}（命令）") } else { node.into() }
 }
 
 /// A fault or a command that is behind a harm.

@@ -12,12 +12,10 @@ use crate::learn::tui::theme::Palette;
 use crate::support::files::{acts, printable};
 use crate::support::platform::terminal::enable_escapes;
 use crate::support::report::{
-    Cell, DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, Tone, ascii, notice,
+    DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, ascii, notice,
 };
-use engine::base::{Error, error, tr};
+use engine::base::{Error, error};
 
-/// The height to which the reports of `run` and `explain` are shortened.
-pub(super) const MAX_LINES: usize = 30;
 /// Reports are not fitted to fewer columns than this.
 const MIN_WIDTH: usize = 40;
 
@@ -41,16 +39,11 @@ fn preferences() -> Preferences {
 
 /// Returns an empty report with the detail that `-v` or `-q` asked for.
 pub(super) fn report() -> Report {
-    Report::new(preferences().detail)
+    Report::new(detail())
 }
 
-/// Returns the word that marks the result of a check in a table.
-pub(super) fn result_cell(ok: bool) -> Cell {
-    if ok {
-        Cell::new(Tone::Good, tr!("ok", "通过"))
-    } else {
-        Cell::new(Tone::Bad, tr!("FAILED", "失败"))
-    }
+pub(super) fn detail() -> Detail {
+    preferences().detail
 }
 
 /// Prints a report to standard output.

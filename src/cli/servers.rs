@@ -6,8 +6,7 @@ use std::sync::Arc;
 use super::destinations::{Log, log_name};
 use super::notes::{note_ignored_directives, note_overrides};
 use crate::scenario::{Directives, Scenario};
-use crate::support::files::{printable, shell_quote};
-use crate::support::report::Report;
+use crate::support::files::shell_quote;
 use crate::verify::hunt::defect_folder::Witnesses;
 use crate::verify::preload;
 use crate::verify::servers::processes::Program;
@@ -133,18 +132,4 @@ pub(super) fn logs(w: &World) -> Vec<Log> {
         bytes: w.real_log(host).unwrap_or_default(),
     };
     w.node_hosts().map(log).collect()
-}
-
-/// Adds what the log says about the first real server that has ended against the plan.
-pub(super) fn add_mishaps(report: &mut Report, w: &World) {
-    let Some(mishap) = w.mishaps.first().filter(|mishap| !mishap.log.is_empty()) else { return };
-    let node = w.names.host_name(mishap.host);
-    report.heading(tr!(
-        "From the log of {node} (all of it: --log DIR):",
-        "{node} 的日志摘录（完整日志：--log DIR）："
-    ));
-    for line in &mishap.log {
-        report.item(printable(line));
-    }
-    report.blank();
 }

@@ -1,26 +1,20 @@
 //! Decides which further runs the output of `explain` needs, and runs them.
 
 use super::ExplainArgs;
-use super::plan::Rehearsed;
-use super::reruns::Reruns;
-use crate::analysis::hindsight::{self, Original};
+use crate::analysis::advice::{Case, advise};
+use crate::analysis::hindsight::{self, Change, Original, causes, hindsight};
+use crate::analysis::report::explain::{Investigation, plan::Rehearsed, reruns::Reruns};
 use crate::analysis::story::ending::Ending;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::scenario::{Directives, Scenario, Source};
-use engine::base::Error;
+use crate::support::job::Job;
 use engine::base::halt::unless_interrupted;
+use engine::base::{Error, tr};
 use engine::check::Outcome;
-use engine::rerun::readiness::Victim;
+use engine::rerun::Budget;
+use engine::rerun::readiness::{Victim, readiness};
 use engine::world::World;
-
-/// The reruns and the plan, as far as the output needs them and Ctrl-C has let them finish.
-#[derive(Default)]
-pub(super) struct Investigation {
-    pub reruns: Option<Reruns>,
-    pub rehearsed: Option<Rehearsed>,
-    pub is_complete: bool,
-}
 
 pub(super) fn investigate(
     args: &ExplainArgs,
@@ -38,12 +32,38 @@ pub(super) fn investigate(
         }
     }
     if args.wants_plan(ending) {
-        found.rehearsed = unless_interrupted(|| Rehearsed::rehearse(outcome)).flatten();
+        found.rehearsed = unless_interrupted(|| rehearse(outcome)).flatten();
         if found.rehearsed.is_none() {
             return Ok(found);
         }
     }
     Ok(Investigation { is_complete: true, ..found })
+}
+
+/// Returns `None` after Ctrl-C.
+fn run_reruns(
+    original: &Original<'_>,
+    changes: Vec<Change>,
+    victims: Vec<Victim>,
+    events: u64,
+) -> Option<Reruns> {
+    let job = Job::new(0, &tr!("reruns", "次重跑"));
+    let mut budget = Budget::new(events, &job);
+    let causes = causes(original, &mut budget);
+    let hindsight = hindsight(original, changes, &mut budget);
+    let answers = readiness(&original.outcome.world, &victims, &mut budget);
+    job.bar.finish_and_clear();
+    let readiness = victims.into_iter().zip(answers).collect();
+    (!job.is_stopped()).then(|| Reruns { causes, hindsight, readiness, events: budget.spent() })
+}
+
+/// Returns `None` after Ctrl-C.
+fn rehearse(outcome: &Outcome) -> Option<Rehearsed> {
+    let case = Case::of_run(&outcome.world, &outcome.book);
+    let job = Job::new(0, &tr!("simulations", "次演练"));
+    let advice = advise(std::slice::from_ref(&case), &job);
+    job.bar.finish_and_clear();
+    Some(Rehearsed { case, advice: advice? })
 }
 
 impl ExplainArgs {
@@ -69,7 +89,7 @@ impl ExplainArgs {
         }
         let victims = self.victims(&outcome.world, ending);
         let original = Original { source: &source, scenario, outcome, length };
-        Ok(Reruns::run(&original, changes, victims, self.budget))
+        Ok(run_reruns(&original, changes, victims, self.budget))
     }
 
     /// Returns whose failure to try at the end of the run.

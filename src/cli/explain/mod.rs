@@ -1,26 +1,16 @@
 //! `slotscope explain`: why writes were down or lost, and what would have helped.
 //!
-//! `report` lays the text out, beginning with the `answer`. `cluster` and `sentinel` add the
-//! details of `-v`, and `json` has the same details for programs. `investigation` starts further
-//! runs: `reruns` tries the changes that `helps` lists, and `plan` rehearses a repair.
+//! `investigation` starts the further runs. `analysis::report` has the text, and `json` has the
+//! same details for programs.
 
-mod answer;
 mod bug_report;
-mod cluster;
-mod details;
-mod helps;
 mod investigation;
 mod json;
-mod phases;
-mod plan;
-mod report;
-mod reruns;
-mod sentinel;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::causes::{DEFAULT_BUDGET, blame};
+use super::causes::blame;
 use super::destinations::{Destinations, FileKind, log_name, replace_logs};
 use super::exit::{Exit, finish};
 use super::interrupt::is_stopped;
@@ -29,14 +19,17 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
 use super::servers::{self, ServerOptions};
+use crate::analysis::advice::saved;
+use crate::analysis::report::DEFAULT_BUDGET;
+use crate::analysis::report::explain::plan::{self, Rehearsed};
+use crate::analysis::report::explain::{ExplainedRun, Investigation, report};
 use crate::analysis::story::ending::Ending;
-use crate::scenario::{Scenario, Source};
+use crate::scenario::{self, Scenario, Source};
+use crate::support::files::replace_file;
 use crate::support::report::Report;
 use crate::verify::hunt::defect_folder;
-use engine::base::{Error, Lang, tr};
-use engine::check::Outcome;
-use engine::world::World;
-use investigation::{Investigation, investigate};
+use engine::base::{Error, Lang, error, tr};
+use investigation::investigate;
 use json::ExplanationJson;
 
 #[derive(clap::Args, Debug)]
@@ -138,10 +131,13 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let summary = ending.summary();
     let run = ExplainedRun {
         scenario: &scenario,
-        source: &source,
         outcome: &outcome,
         world: &outcome.world,
         ending,
+        detail: output::detail(),
+        arguments: args.command_words(&source),
+        budget: args.budget,
+        saves_plan: args.save.is_some(),
     };
     let mut story = Report::default();
     if matches!(args.format, Format::Text) {
@@ -157,10 +153,10 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     }
     // The result is printed even if the rehearsal cannot be saved.
     let save_to = if found.is_complete { args.save.as_deref() } else { None };
-    let saved = save_to.map(|path| plan::save(path, &scenario, found.rehearsed.as_ref()));
+    let saved = save_to.map(|path| save_plan(path, &scenario, found.rehearsed.as_ref()));
     match args.format {
         Format::Text => {
-            let mut report = report::with_findings(args, &run, &summary, &found, &story);
+            let mut report = report::with_findings(&run, &summary, &found, &story);
             if let (Some(path), Some(Ok(()))) = (save_to, &saved) {
                 plan::add_saved(&mut report, path);
             }
@@ -176,15 +172,30 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     Ok(Exit::Interrupted.when(!found.is_complete || is_stopped()))
 }
 
-struct ExplainedRun<'a> {
-    scenario: &'a Scenario,
-    source: &'a Source,
-    outcome: &'a Outcome,
-    world: &'a World,
-    ending: Ending<'a>,
+/// Writes the scenario, continued with the steps of the plan.
+fn save_plan(path: &Path, history: &Scenario, rehearsed: Option<&Rehearsed>) -> Result<(), Error> {
+    let found = rehearsed.and_then(|found| Some((&found.case, found.advice.plans().first()?)));
+    let Some((case, plan)) = found else {
+        let path = path.display();
+        return Err(error!(
+            "{path} was not written: there is no plan for the end of this run",
+            "没有写入 {path}：这次运行结束时没有可保存的方案"
+        ));
+    };
+    replace_file(path, scenario::write(&saved::scenario(history, case, plan))?.as_bytes())
 }
 
 impl ExplainArgs {
+    /// Returns the arguments with which another command repeats the run.
+    fn command_words(&self, source: &Source) -> String {
+        let mut words = self.overrides.command_words(&self.file, source);
+        words += &self.servers.command_words();
+        if let Some(seed) = self.seed {
+            words += &format!(" --seed {seed}");
+        }
+        words
+    }
+
     fn check_outputs(&self, scenario: &Scenario) -> Result<(), Error> {
         let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
         let bug_report = defect_folder::FILES.map(|name| (name, FileKind::UsersWork));
@@ -195,7 +206,7 @@ impl ExplainArgs {
             .check()?;
         if self.save.is_some() || self.report.is_some() {
             // Both contain the scenario, and a file cannot express every one.
-            crate::scenario::write(scenario).map_err(|why| why.at(self.file.display()))?;
+            scenario::write(scenario).map_err(|why| why.at(self.file.display()))?;
         }
         Ok(())
     }

@@ -4,8 +4,9 @@ use std::process::ExitCode;
 
 use super::{LessonsArgs, LoadedLesson, MIN_SIZE};
 use crate::cli::exit::Exit;
-use crate::cli::output::{self, result_cell};
+use crate::cli::output;
 use crate::scenario::lesson::check::{CheckLine, Checks, verify, verify_completeness};
+use crate::support::report::result_cell;
 use crate::support::report::{Column, Report, Table, Tone, counted};
 use engine::base::{Error, Lang, tr};
 

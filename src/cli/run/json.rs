@@ -12,7 +12,7 @@ use crate::analysis::explain::episodes::Blame;
 use crate::analysis::explain::{self, Failover, experience::Experience};
 use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
-use crate::cli::outages::ServiceJson;
+use crate::cli::service_json::ServiceJson;
 use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
 use engine::check::{self, InvariantResult, Outcome, Verdict, ledger::Ledger};
 use engine::redis::tools::clients::App;

@@ -1,28 +1,27 @@
 //! `slotscope run`: runs a scenario to the end, and reports what happened and whether it passed.
 
-mod checks;
-mod event_list;
 mod experience;
 mod json;
 mod logs;
 mod operations;
-mod report;
-mod writes;
 
 use std::{fs, path::PathBuf, process::ExitCode};
 
-use super::causes::{DEFAULT_BUDGET, blame};
+use super::causes::blame;
 use super::destinations::{Destinations, FileKind, log_name, replace_logs};
 use super::exit::{Exit, finish};
 use super::interrupt::is_stopped;
-use super::notes::title;
 use super::options::Format;
 use super::output;
 use super::overrides::Overrides;
 use super::progress::run_to_end;
 use super::servers::{self, ServerOptions};
+use crate::analysis::report::run::{self as report, RunOptions};
+use crate::analysis::report::{DEFAULT_BUDGET, notes::title};
+use crate::lab::report::course::{self, Course};
 use crate::scenario::{Scenario, Source};
 use crate::support::files::{path_error, replace_file, replace_with};
+use crate::support::report::Report;
 use engine::base::{Error, Lang, tr};
 use engine::check::Outcome;
 use engine::trace::Level;
@@ -95,16 +94,17 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
         return Ok(Exit::Interrupted.into());
     };
     let mut outcome = args.format.lang().scope(|| run.finish(&scenario.script));
-    if !args.overrides.is_empty() && source.is_built_in_story(&scenario) {
-        checks::excuse_expectations(&mut outcome);
+    if !args.overrides.is_empty()
+        && source.is_built_in_story(&scenario)
+        && let Some(note) = report::excuse_expectations(&mut outcome)
+    {
+        output::note(note);
     }
     // The result is printed even if the files cannot be written.
     let written = write_files(args, &outcome.world)
         .and_then(|()| write_chart(args, &scenario, &source, &outcome));
     match args.format {
-        Format::Text => {
-            output::show(&report::describe(&scenario, &outcome, &command_words(args, &source)))?;
-        }
+        Format::Text => show_report(&scenario, &outcome, &command_words(args, &source))?,
         Format::Json => {
             let blame = blame(&outcome, &scenario.script, length, args.budget);
             outcome.is_stopped |= is_stopped();
@@ -116,6 +116,14 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
         return Ok(Exit::Interrupted.into());
     }
     Ok(Exit::Failed.when(!outcome.ok()))
+}
+
+fn show_report(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Result<(), Error> {
+    let courses = Vec::from_iter(Course::of(&outcome.world).filter(Course::has_failures));
+    let add_chart: &dyn Fn(&mut Report) = &|report| course::add_to(report, &courses);
+    let add_chart = (!courses.is_empty()).then_some(add_chart);
+    let options = RunOptions { detail: output::detail(), arguments, add_chart };
+    output::show(&report::describe(scenario, outcome, options))
 }
 
 fn check_outputs(args: &RunArgs, scenario: &Scenario) -> Result<(), Error> {

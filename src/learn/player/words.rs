@@ -1,7 +1,6 @@
 //! Translations of terms that other modules define.
 
 use engine::base::{Localized, localized};
-use engine::trace::text::Topic;
 use engine::world::probe::view::HealthLevel;
 
 pub const fn health(level: HealthLevel) -> Localized {
@@ -33,19 +32,4 @@ pub(crate) fn folder_heading(name: &str) -> Option<Localized> {
 /// Whether the lists of the player show a folder. A search also finds those of the maintainers.
 pub(crate) fn is_listed(folder: &str) -> bool {
     !matches!(folder, "hunt" | "debates" | "regressions")
-}
-
-/// Names the topic of an event.
-pub fn topic(topic: Topic) -> Localized {
-    let zh = match topic {
-        Topic::Action => "故障或步骤",
-        Topic::Detection => "故障检测",
-        Topic::Election => "选举",
-        Topic::Role => "角色与槽",
-        Topic::State => "集群状态",
-        Topic::Process => "进程或链路",
-        Topic::Replication => "复制",
-        Topic::Client => "客户端",
-    };
-    localized(topic.name(), zh)
 }

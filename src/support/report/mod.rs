@@ -281,6 +281,15 @@ pub(crate) fn sentence(clause: &str) -> String {
     tr!("{text}.", "{text}。")
 }
 
+/// Returns the word that marks the result of a check in a table.
+pub(crate) fn result_cell(ok: bool) -> Cell {
+    if ok {
+        Cell::new(Tone::Good, tr!("ok", "通过"))
+    } else {
+        Cell::new(Tone::Bad, tr!("FAILED", "失败"))
+    }
+}
+
 /// Lists the first few names, and counts the rest.
 pub(crate) fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
     if names.len() <= MAX_NAMES {

@@ -6,7 +6,7 @@ use super::{PhaseJson, ms};
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Lost;
 use crate::analysis::explain::{self, Ballot, Failover};
-use crate::cli::explain::cluster::{explain_event, mechanisms};
+use crate::analysis::report::explain::cluster::{explain_event, mechanisms};
 use engine::service::{Availability, Service};
 use engine::trace::Event;
 use engine::trace::text::{denied, headline};

@@ -2,13 +2,12 @@
 
 use serde::Serialize;
 
-use super::ExplainedRun;
-use super::investigation::Investigation;
 use crate::analysis::advice::json::{AdviceJson, DiagnosisJson};
 use crate::analysis::explain::ExplainedPhase;
 use crate::analysis::explain::episodes::Blame;
+use crate::analysis::report::explain::{ExplainedRun, Investigation};
 use crate::cli::causes::LossJson;
-use crate::cli::outages::ServiceJson;
+use crate::cli::service_json::ServiceJson;
 use cluster::ClusterJson;
 use engine::base::SimTime;
 use reruns::RerunsJson;

@@ -9,7 +9,7 @@ use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::sentinel::{
     self, Attempt, Clock, Placement, Row, Vote, placements_now,
 };
-use crate::cli::causes::DEFAULT_BUDGET;
+use crate::analysis::report::DEFAULT_BUDGET;
 use engine::base::Dur;
 use engine::rerun::{Budget, OneByOne};
 use engine::trace::text::headline;

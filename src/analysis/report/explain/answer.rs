@@ -10,7 +10,7 @@ use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::just_before;
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Summary;
-use crate::cli::{causes, notes, outages};
+use crate::analysis::report::{causes, notes, outages};
 use crate::support::report::{Column, Report, Table, Tone, abbreviated_names};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, SimTime, tr};

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::learn::player::words;
 use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
-use engine::base::{Dur, Lang, SimTime, tr};
+use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, Fact, HostId, Level, NodeId};
 use engine::world::World;
@@ -36,10 +35,24 @@ pub(super) fn add(report: &mut Report, w: &World) {
     }
     report.table(table);
     report.blank();
-    let marks = Topic::ALL.map(|topic| format!("{} {}", topic.mark(), words::topic(topic)));
+    let marks = Topic::ALL.map(|topic| format!("{} {}", topic.mark(), topic_name(topic)));
     for line in marks.chunks(MARKS_PER_LINE) {
         report.aside(line.join("  "));
     }
+}
+
+fn topic_name(topic: Topic) -> Localized {
+    let zh = match topic {
+        Topic::Action => "故障或步骤",
+        Topic::Detection => "故障检测",
+        Topic::Election => "选举",
+        Topic::Role => "角色与槽",
+        Topic::State => "集群状态",
+        Topic::Process => "进程或链路",
+        Topic::Replication => "复制",
+        Topic::Client => "客户端",
+    };
+    localized(topic.name(), zh)
 }
 
 fn row(w: &World, event: &Event, source: &str, text: String) -> [Cell; 3] {

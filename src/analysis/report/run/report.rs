@@ -8,14 +8,11 @@ use super::{checks, event_list, writes::Writes};
 use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::operations::unfinished;
 use crate::analysis::explain::summary::Summary;
-use crate::cli::notes::{add_misses, add_notes, title};
-use crate::cli::output::MAX_LINES;
-use crate::cli::servers::add_mishaps;
-use crate::cli::{causes, outages, output};
-use crate::lab::report::course::{self, Course};
+use crate::analysis::report::notes::{add_mishaps, add_misses, add_notes, title};
+use crate::analysis::report::{MAX_LINES, causes, outages};
 use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
 use crate::support::report::abbreviated_names;
-use crate::support::report::{DEFAULT_WIDTH, Report, Table, Tone, counted, wrap};
+use crate::support::report::{DEFAULT_WIDTH, Detail, Report, Table, Tone, counted, wrap};
 use engine::base::{Lang, tr};
 use engine::check::Outcome;
 use engine::trace::MODEL;
@@ -45,12 +42,21 @@ enum Layout {
     Minimal,
 }
 
+/// What the command line adds to a report.
+#[derive(Clone, Copy)]
+pub(crate) struct RunOptions<'a> {
+    pub detail: Detail,
+    /// The arguments with which another command repeats the run.
+    pub arguments: &'a str,
+    /// Draws the requests over time, if any have failed. Charts belong to `lab`.
+    pub add_chart: Option<&'a dyn Fn(&mut Report)>,
+}
+
 struct RunReport<'a> {
     scenario: &'a Scenario,
     outcome: &'a Outcome,
     world: &'a World,
-    /// The arguments with which another command repeats the run.
-    arguments: &'a str,
+    options: RunOptions<'a>,
     summary: Summary,
     ending: Ending<'a>,
     writes: Writes,
@@ -58,15 +64,14 @@ struct RunReport<'a> {
 }
 
 /// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
-pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Report {
+pub(crate) fn describe(scenario: &Scenario, outcome: &Outcome, options: RunOptions<'_>) -> Report {
     let world = &outcome.world;
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
     let writes = Writes::of(outcome, &summary);
     let experience = Experience::of(world);
-    let run =
-        RunReport { scenario, outcome, world, arguments, summary, ending, writes, experience };
-    if output::report().is_verbose() {
+    let run = RunReport { scenario, outcome, world, options, summary, ending, writes, experience };
+    if Report::new(options.detail).is_verbose() {
         return run.full_report();
     }
     let mut story = RunStory::of(world, &run.summary);
@@ -81,7 +86,7 @@ pub(super) fn describe(scenario: &Scenario, outcome: &Outcome, arguments: &str) 
 }
 
 /// Says in a few sentences what happened.
-pub(super) fn verdict(outcome: &Outcome) -> String {
+pub(crate) fn verdict(outcome: &Outcome) -> String {
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
     join_verdict(&outcome.world, &ending, &summary, &Writes::of(outcome, &summary))
@@ -181,7 +186,7 @@ impl RunReport<'_> {
         checks::add_result(&mut report, self.outcome, self.writes.has_losses());
         if self.can_rehearse() {
             report.aside(tr!("Causes and repairs:", "原因与修复："));
-            report.command(format!("slotscope explain {}", self.arguments));
+            report.command(format!("slotscope explain {}", self.options.arguments));
         }
         report
     }
@@ -189,10 +194,9 @@ impl RunReport<'_> {
     /// Adds a chart of the requests if any failed, and their latency otherwise. `-v` shows both.
     fn add_requests(&self, report: &mut Report) {
         report.blank();
-        let course = Course::of(self.world).filter(Course::has_failures);
-        let has_room = course.is_none() || report.is_verbose();
-        if let Some(course) = course {
-            course::add_to(report, &[course]);
+        let has_room = self.options.add_chart.is_none() || report.is_verbose();
+        if let Some(add_chart) = self.options.add_chart {
+            add_chart(report);
         }
         if has_room && let Some(sentence) = self.experience.request_sentence(self.world) {
             report.text(sentence);
@@ -214,7 +218,7 @@ impl RunReport<'_> {
 
     /// Starts a report with the title, the verdict and the scenario's notes.
     fn start_report(&self) -> Report {
-        let mut report = output::report();
+        let mut report = Report::new(self.options.detail);
         let title = title(self.scenario, self.world.seed);
         let failure = checks::failure(self.outcome);
         let verdict = join_verdict(self.world, &self.ending, &self.summary, &self.writes);
@@ -304,7 +308,7 @@ impl RunReport<'_> {
             (tr!("Causes", "原因分析"), "explain")
         };
         let lead = tr!("All events: -v. {purpose}: ", "全部事件：-v。{purpose}：");
-        let command = format!("slotscope {command} {}", self.arguments);
+        let command = format!("slotscope {command} {}", self.options.arguments);
         if wrap::width(&lead) + wrap::width(&command) <= DEFAULT_WIDTH {
             report.aside(lead + &command);
         } else {

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::cli::output::{self, result_cell};
 use crate::scenario::mixed_cluster::MixedCluster;
-use crate::support::report::{Column, Report, Table, Tone, counted};
+use crate::support::report::{Column, Report, Table, Tone, counted, result_cell};
 use engine::base::tr;
 use engine::check::{InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict, Violation};
 use engine::world::World;
@@ -12,16 +11,16 @@ use engine::world::World;
 /// The number of failures that are described without `-v`.
 const MAX_FAILURES: usize = 3;
 
-/// Turns the scenario's expectations that were not met into a note.
-pub(super) fn excuse_expectations(outcome: &mut Outcome) {
+/// Turns the scenario's expectations that were not met into a note, and returns it.
+pub(crate) fn excuse_expectations(outcome: &mut Outcome) -> Option<String> {
     let unmet = Vec::from_iter(outcome.verdicts.extract_if(.., |v| !v.ok && is_expectation(v)));
-    let Some(first) = unmet.first() else { return };
-    output::note(tr!(
+    let first = unmet.first()?;
+    Some(tr!(
         "with these settings, the run differs from the built-in story in {}, first at {}",
         "在这些设置下，运行过程与内置场景的 {}不符，最早的一项在 {}",
         counted(unmet.len(), "expectation", "项预期"),
         first.at.readable()
-    ));
+    ))
 }
 
 /// Says why the exit code is 1. `None` if the run has passed.

@@ -1,15 +1,13 @@
 //! The layout of the report, whose two parts are shortened to fit on one screen together.
 
 use super::answer::{self, StorySize};
-use super::investigation::Investigation;
 use super::plan::PlanSize;
-use super::{ExplainArgs, ExplainedRun, cluster, helps, sentinel};
+use super::{ExplainedRun, Investigation, cluster, helps, sentinel};
 use crate::analysis::account::operations::Operations;
 use crate::analysis::explain::operations::unfinished;
 use crate::analysis::explain::summary::Summary;
-use crate::cli::notes;
-use crate::cli::output::{self, MAX_LINES};
-use crate::cli::servers::add_mishaps;
+use crate::analysis::report::MAX_LINES;
+use crate::analysis::report::notes::{self, add_mishaps};
 use crate::support::report::{Report, Tone};
 use engine::base::tr;
 use engine::check::first_rejection;
@@ -21,7 +19,7 @@ const ROOM_FOR_RERUNS: usize = 13;
 const LEAST_ROOM: usize = 8;
 
 /// Returns the part that needs no further runs.
-pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
+pub(crate) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
     let mut story = lay_out_story(run, summary, StorySize::Full);
     if story.is_verbose() {
         return story;
@@ -39,7 +37,7 @@ pub(super) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
 
 fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> Report {
     let w = run.world;
-    let mut report = output::report();
+    let mut report = Report::new(run.detail);
     if let Some((_, violation)) = first_rejection(w) {
         report.answer(Tone::Bad, tr!("{violation}.", "{violation}。"));
     } else if let Some(mishap) = w.mishaps.first() {
@@ -56,8 +54,7 @@ fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> 
 }
 
 /// Returns the story, followed by what further runs have found.
-pub(super) fn with_findings(
-    args: &ExplainArgs,
+pub(crate) fn with_findings(
     run: &ExplainedRun<'_>,
     summary: &Summary,
     found: &Investigation,
@@ -76,7 +73,7 @@ pub(super) fn with_findings(
             if let Some(hindsight) = hindsight {
                 helps::add(&mut report, hindsight, max_rows);
             }
-            reruns.add_left_out(&mut report, args.budget);
+            reruns.add_left_out(&mut report, run.budget);
         }
         if let Some(rehearsed) = &found.rehearsed {
             report.blank();
@@ -85,7 +82,7 @@ pub(super) fn with_findings(
         report.blank();
         notes::add_notes(&mut report, run.scenario);
         let without_footer = report.clone();
-        add_footer(&mut report, args, run, summary, found);
+        add_footer(&mut report, run, summary, found);
         if report.is_verbose() || report.height() <= MAX_LINES {
             return report;
         } else if plan == PlanSize::Sentence {
@@ -112,7 +109,6 @@ fn add_details(report: &mut Report, w: &World, summary: &Summary) {
 
 fn add_footer(
     report: &mut Report,
-    args: &ExplainArgs,
     run: &ExplainedRun<'_>,
     summary: &Summary,
     found: &Investigation,
@@ -124,7 +120,7 @@ fn add_footer(
     }
     if report.is_verbose() {
         report.aside(notes::title(scenario, scenario.seed));
-    } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
+    } else if !run.saves_plan && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
         report.aside(tr!(
             "Details: -v. To save the plan as a scenario for `play`: --save FILE",
             "详情：-v。把方案存成场景，供 `play` 回放：--save FILE"
@@ -132,12 +128,7 @@ fn add_footer(
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
-        let mut words = args.overrides.command_words(&args.file, run.source);
-        words += &args.servers.command_words();
-        if let Some(seed) = args.seed {
-            words += &format!(" --seed {seed}");
-        }
         report.aside(tr!("To see all events of this run:", "查看这次运行的全部事件："));
-        report.command(format!("slotscope run {words} -v"));
+        report.command(format!("slotscope run {} -v", run.arguments));
     }
 }

@@ -1,21 +1,20 @@
 //! What `explain` finds out by reruns: the causes, what would have helped, and what the deployment
 //! would survive when the run ends.
 
-use crate::support::job::Job;
 use std::mem::discriminant;
 
 use crate::analysis::explain::causes::{Causes, describe_faults, has_one_fault};
 use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
-use crate::analysis::hindsight::{Change, Hindsight, Original, causes, hindsight};
-use crate::cli::causes::DEFAULT_BUDGET;
+use crate::analysis::hindsight::Hindsight;
+use crate::analysis::report::DEFAULT_BUDGET;
 use crate::support::report::{Column, Report, Table, abbreviated_names, counted};
 use engine::base::{Dur, listed, tr};
-use engine::rerun::readiness::{Readiness, Victim, readiness};
-use engine::rerun::{Budget, HarmKind};
+use engine::rerun::HarmKind;
+use engine::rerun::readiness::{Readiness, Victim};
 use engine::service::Availability;
 use engine::world::World;
 
-pub(super) struct Reruns {
+pub(crate) struct Reruns {
     /// `None` if the budget was too small.
     pub causes: Option<Causes>,
     pub hindsight: Option<Hindsight>,
@@ -25,23 +24,6 @@ pub(super) struct Reruns {
 }
 
 impl Reruns {
-    /// Returns `None` after Ctrl-C.
-    pub fn run(
-        original: &Original<'_>,
-        changes: Vec<Change>,
-        victims: Vec<Victim>,
-        events: u64,
-    ) -> Option<Reruns> {
-        let job = Job::new(0, &tr!("reruns", "次重跑"));
-        let mut budget = Budget::new(events, &job);
-        let causes = causes(original, &mut budget);
-        let hindsight = hindsight(original, changes, &mut budget);
-        let answers = readiness(&original.outcome.world, &victims, &mut budget);
-        job.bar.finish_and_clear();
-        let readiness = victims.into_iter().zip(answers).collect();
-        (!job.is_stopped()).then(|| Reruns { causes, hindsight, readiness, events: budget.spent() })
-    }
-
     /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
     pub fn add_causes(
         &self,
@@ -172,7 +154,7 @@ fn harm_noun(kind: HarmKind, availability: &Availability) -> String {
     }
 }
 
-pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
+pub(crate) fn victim_name(w: &World, victim: &Victim) -> String {
     match victim {
         Victim::Master(node) => w.names.host_name(*node).into(),
         Victim::Host(name) => format!("host:{name}"),

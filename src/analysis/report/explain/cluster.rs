@@ -44,13 +44,13 @@ pub(super) fn add_replica_assignments(report: &mut Report, w: &World) {
     report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
 }
 
-pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
+pub(crate) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
     let rules = failover.rules(&w.trace, &w.plan);
     failover.mechanisms.iter().map(|mechanism| mechanism.text_by(&w.names, &rules)).collect()
 }
 
 /// Explains an event by the rules of the version that its node runs.
-pub(super) fn explain_event(w: &World, failover: &Failover, event: &Event) -> Option<String> {
+pub(crate) fn explain_event(w: &World, failover: &Failover, event: &Event) -> Option<String> {
     if matches!(event.fact, Fact::ElectionScheduled { .. })
         && failover.kind != FailoverKind::Automatic
     {

@@ -1,0 +1,9 @@
+//! The report of `run`. `report` lays it out, and the others add its tables.
+
+mod checks;
+mod event_list;
+mod report;
+mod writes;
+
+pub(crate) use checks::excuse_expectations;
+pub(crate) use report::{RunOptions, describe, verdict};
