@@ -5,7 +5,7 @@ use engine::base::Dur;
 use engine::trace::Level;
 
 const CLUSTER: &str = "[cluster]\nform = 'settled'\nconfig.cluster-node-timeout = 5000\n";
-const SENTINEL: &str = "[replication]\nreplicas = 1\n[sentinel]\ncount = 3\n";
+const SENTINEL: &str = "[replication]\nreplicas = 1\n[sentinel]\nsentinels = 3\n";
 const RESHARD: &str = "--cluster reshard n1 --cluster-from n1 --cluster-to n2 --cluster-slots 40";
 
 fn command(at: &str, node: &str, run: &str) -> String {
