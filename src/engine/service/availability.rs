@@ -108,8 +108,8 @@ impl Availability {
     }
 }
 
-/// Keeps the availability of one run for a caller that asks often, such as for every frame. As long as
-/// the run goes forward, only the end of its record is read again.
+/// Keeps the availability of one run for a caller that asks often, such as for every frame. As long
+/// as the run goes forward, only the end of its record is read again.
 #[derive(Clone, Debug, Default)]
 pub struct RunningAvailability {
     /// Has read the part of the record that the world no longer edits.

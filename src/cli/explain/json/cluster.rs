@@ -7,7 +7,7 @@ use crate::analysis::account::Account;
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Lost;
 use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
-use crate::cli::explain::cluster::mechanisms;
+use crate::analysis::report::explain::cluster::mechanisms;
 use engine::service::Service;
 use engine::trace::text::{denied, headline};
 use engine::world::World;

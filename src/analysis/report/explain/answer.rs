@@ -10,7 +10,7 @@ use crate::analysis::explain::experience::Experience;
 use crate::analysis::explain::just_before;
 use crate::analysis::explain::recap::Recap;
 use crate::analysis::explain::summary::Summary;
-use crate::cli::{causes, notes, outages};
+use crate::analysis::report::{causes, notes, outages};
 use crate::support::report::{Column, Report, Table, Tone, abbreviated_names};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, SimTime, tr};
@@ -31,7 +31,10 @@ const MAX_REMARKS: usize = 2;
 pub(super) enum StorySize {
     Full,
     WithoutPhases,
-    /// Without the table of outages, the remarks and the sentences about replication, too.
+    /// Without the reasons why clients were stuck, too. The answer still names the worst of them.
+    WithoutClients,
+    /// Without the table of outages, the remarks and the sentences about replication, but with the
+    /// clients.
     Minimal,
 }
 
@@ -96,7 +99,9 @@ fn history(w: &World, summary: &Summary) -> String {
 
 /// Adds what the run meant for the clients and their data.
 fn add_consequences(report: &mut Report, w: &World, summary: &Summary, size: StorySize) {
-    outages::add_clients(report, w, summary);
+    if size != StorySize::WithoutClients {
+        outages::add_clients(report, w, summary);
+    }
     if size != StorySize::Minimal
         && let Some(headline) = summary.headline(w)
     {
