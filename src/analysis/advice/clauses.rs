@@ -21,8 +21,12 @@ pub(super) fn step_clauses(remedy: &Remedy, directory: &Directory) -> Vec<String
         remedy.steps.iter().map(|step| step.without_retry().clone()).collect();
     // A wait for a master that no step has promoted is a wait for the deployment's own failover.
     let is_own = !steps.iter().any(RemedyStep::is_promotion);
+    let mut has_repaired = false;
     steps.retain(|step| {
-        step.is_essential() || is_own && matches!(step, RemedyStep::Wait(Condition::IsMaster(_)))
+        has_repaired |= step.is_repair();
+        step.is_essential()
+            || is_own && matches!(step, RemedyStep::Wait(Condition::IsMaster(_)))
+            || has_repaired && step.separates_repairs()
     });
     for clause in steps.chunk_by(is_alike).filter_map(|steps| clause(steps, directory)) {
         if !clauses.contains(&clause) {

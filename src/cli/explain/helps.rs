@@ -147,8 +147,9 @@ fn row(change: Cell, run: &Rerun, original: &Rerun) -> Vec<Cell> {
     let [downtime, lost, gap, failed] = figures(run);
     let [old_downtime, _, old_gap, _] = figures(original);
     // Runs give up at different times, so two figures that are still growing would not compare.
+    // The gap of a client that has never written has no figure.
     let time = |new: Amount, old: Amount| {
-        if new.is_open && old.is_open {
+        if new.is_open && (old.is_open || new.value == 0) {
             Cell::from(tr!("ongoing", "未恢复"))
         } else {
             amount_text(HarmKind::Downtime, new).into()

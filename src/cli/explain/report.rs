@@ -106,8 +106,8 @@ pub(super) fn with_findings(
         if report.is_verbose() || report.height() <= MAX_LINES {
             return report;
         }
-        // The last row of the table matters more than the footer.
-        let saves_table = max_rows == 1 && without_footer.height() <= MAX_LINES;
+        // A change that helped matters more than the footer.
+        let saves_table = max_rows > 0 && without_footer.height() <= MAX_LINES;
         if saves_table || plan == PlanSize::Sentence {
             return without_footer;
         }

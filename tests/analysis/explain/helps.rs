@@ -103,19 +103,12 @@ fn row<'a>(report: &'a str, start: &str) -> Vec<&'a str> {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn wait_is_listed_with_the_requests_that_it_makes_fail() {
-    let words = ["explain", "lag.toml", "--no-plan", "--budget", "3000000"];
-    let report = in_inputs("causes", &words);
-    let failed = |start| -> f64 {
-        let cell = row(&report.out, start).pop().expect("a cell");
-        cell.replace(',', "").parse().unwrap_or_else(|_| panic!("{}", report.out))
-    };
-    assert!(failed("client.wait=1") > 3.0 * failed("none"), "{}", report.out);
-    let run = in_inputs("causes", &["run", "lag.toml", "--format", "json"]);
-    let run: Value = serde_json::from_str(&run.out).expect("JSON");
-    assert_eq!(run["requests"]["failed"].as_f64(), Some(failed("none")));
+    let report = in_inputs("causes", &["explain", "lag.toml", "--no-plan", "--budget", "3000000"]);
+    // WAIT gives up before the replicas have a write.
+    assert_eq!(row(&report.out, "none").pop(), Some("0"));
+    assert!(row(&report.out, "client.wait=1").ends_with(&["0", "ongoing", "100%"]), "{report:?}");
     report.has(&["did nothing"]);
     report.lacks(&["No gain confirmed", "Something got worse"]);
-    in_inputs("causes", &[&words[..], &["-v"]].concat()).lacks(&["library=plain"]);
 }
 
 #[test]
@@ -140,4 +133,13 @@ fn a_planned_stop_is_tried_with_a_handover() {
     let report = in_inputs("causes", &words);
     report.has(&["n1 hands over first"]);
     report.lacks(&["shutdown-on-sigterm"]);
+    let run = in_inputs("causes", &["run", "pod-deleted.toml", "--format", "json"]);
+    let failed = &serde_json::from_str::<Value>(&run.out).expect("JSON")["requests"]["failed"];
+    assert_eq!(row(&report.out, "none").pop(), Some(&*failed.to_string()));
+}
+
+#[test]
+fn no_change_names_a_library_that_nobody_can_install() {
+    let untried = reruns("lag.toml", "1", &[])["untried"].to_string();
+    assert!(untried.contains("client.wait=1") && !untried.contains("client.library"), "{untried}");
 }

@@ -376,7 +376,7 @@ fn finish_migration(
 fn awaits_former_owner(w: &World, node: HostId, slot: u16, owner: HostId) -> bool {
     w.bus(node).is_some_and(|bus| {
         let known_owner = bus.owners.get(slot).and_then(|id| w.names.owner(id));
-        bus.importing_from.contains_key(&slot) && known_owner.is_some_and(|known| known != owner)
+        bus.importing_from.contains_key(&slot) && known_owner != Some(owner)
     })
 }
 

@@ -139,6 +139,12 @@ impl RemedyStep {
         matches!(self, RemedyStep::Wait(_) | RemedyStep::Sleep(_))
     }
 
+    /// Returns whether the step waits for a sentinel's view. Repairs on both sides of it must not
+    /// be told as one, because their order matters.
+    pub fn separates_repairs(&self) -> bool {
+        matches!(self, RemedyStep::Wait(Condition::Monitors { .. }))
+    }
+
     /// Returns whether the remedy goes on if the step gets an error.
     pub fn may_fail(&self) -> bool {
         matches!(self, RemedyStep::Command { name, .. } if OPTIONAL.contains(name))

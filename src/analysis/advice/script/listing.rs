@@ -34,15 +34,27 @@ pub(crate) fn numbered_steps(remedy: &Remedy, directory: &Directory) -> Vec<Numb
     }
     let mut start = 0;
     while start < steps.len() {
-        let first = steps[start].without_retry();
-        let is_part = |step: &RemedyStep| is_sequel(step) || is_alike(first, step.without_retry());
-        let length = 1 + steps[start + 1..].iter().take_while(|step| is_part(step)).count();
+        let length = length_of_first(&steps[start..]);
         let range = start..start + length;
         let title = title(&steps[range.clone()], directory);
         numbered.push(NumberedStep { title, content: Content::Steps(range) });
         start += length;
     }
     numbered
+}
+
+/// Returns how many of these steps get the number of the first.
+fn length_of_first(steps: &[RemedyStep]) -> usize {
+    let first = steps[0].without_retry();
+    let mut is_closed = false;
+    for (index, step) in steps.iter().enumerate().skip(1) {
+        let is_part = is_sequel(step) || !is_closed && is_alike(first, step.without_retry());
+        if !is_part {
+            return index;
+        }
+        is_closed |= first.is_repair() && step.separates_repairs();
+    }
+    steps.len()
 }
 
 fn is_sequel(step: &RemedyStep) -> bool {
