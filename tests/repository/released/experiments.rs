@@ -24,6 +24,7 @@ fn has_all(new: &Value, old: &Value) -> bool {
 /// What an experiment was asked to do.
 #[derive(Deserialize)]
 struct Asked {
+    scenario: String,
     /// The number of trials of each variant.
     trials: u64,
     sweeps: Vec<Sweep>,
@@ -72,7 +73,8 @@ fn assert_resumes(dir: &Path) {
     let stored = whole_lines(&file);
     let asked = Asked::read(&dir.join("half"));
     assert!((1..asked.total()).contains(&rows(&stored).len()), "a part of it is done");
-    let mut command = format!("lab lab.toml --trials {} --out half --format json", asked.trials);
+    let mut command =
+        format!("lab {}.toml --trials {} --out half --format json", asked.scenario, asked.trials);
     for sweep in &asked.sweeps {
         command += &format!(" --sweep {}={}", sweep.key, sweep.values.join(","));
     }
@@ -109,12 +111,14 @@ fn shorten(experiment: &Path) {
 /// Returns whether the killed experiment of a release has declared data, whose runs model 17 has
 /// corrected.
 fn has_corrected_runs(version: &Path) -> bool {
-    fs::read_to_string(version.join("lab.toml")).expect("a scenario").contains("[data]")
+    let stored = fs::read_to_string(version.join("half/experiment.json"));
+    stored.expect("an experiment").contains("[data]")
 }
 
 #[test]
 fn reports_a_killed_experiment_whose_runs_were_corrected_and_adds_nothing_to_it() {
-    let version = versions().into_iter().find(|it| has_corrected_runs(it)).expect("release 5");
+    let mut versions = versions_with("half").into_iter();
+    let version = versions.find(|it| has_corrected_runs(it)).expect("release 5");
     assert_is_only_reported(&version, "--trials 8 --sweep data.size=10mb,1gb");
 }
 
@@ -265,7 +269,7 @@ fn assert_merges(version: &Path, folders: &[&str]) {
 
 #[test]
 fn merges_the_parts_of_an_experiment() {
-    for version in versions() {
+    for version in versions_with("shard0") {
         assert_merges(&version, &["shard0", "shard1"]);
     }
 }

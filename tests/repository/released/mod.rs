@@ -1,7 +1,7 @@
 //! Files that earlier releases stored still open, and their names and answers still hold.
 //!
 //! `tests/fixtures/released` has a folder for each release; its README explains how to add
-//! one. The `library.rs` of each release is a separate test in `Cargo.toml`.
+//! one. The `library.rs` of the last release is a separate test in `Cargo.toml`.
 
 mod answers;
 mod experiments;

@@ -46,7 +46,7 @@ fn scenarios_with_the_new_keys_of_a_release_pass() {
 
 #[test]
 fn outputs_of_a_release_are_replaced_without_force() {
-    for version in versions_with("written") {
+    for version in versions_with("written/chart.svg") {
         let dir = copy_to_temp_dir(&version);
         let logs = dir.path().join("logs");
         fs::copy(logs.join("n6.log"), logs.join("kept.log")).expect("a copy");
@@ -60,6 +60,20 @@ fn outputs_of_a_release_are_replaced_without_force() {
         }
         assert!(!logs.join("n6.log").exists(), "the earlier run had six nodes, and this one two");
         assert!(logs.join("kept.log").exists());
+    }
+}
+
+#[test]
+fn a_chart_of_run_and_a_marked_folder_of_logs_are_replaced_without_force() {
+    for version in versions_with("written/requests.svg") {
+        let dir = copy_to_temp_dir(&version);
+        let line = "run lag.toml --seed 2 --log logs --svg written/requests.svg";
+        let run = output(program(line.split(' ')).current_dir(&dir));
+        assert_eq!(run.code, Some(0), "{}", run.text());
+        for file in ["logs/n1.log", "written/requests.svg"] {
+            let read = |folder: &Path| fs::read(folder.join(file)).expect("a file");
+            assert!(read(dir.path()) != read(&version), "{file} was kept");
+        }
     }
 }
 
