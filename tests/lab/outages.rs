@@ -109,8 +109,8 @@ fn the_scorecard_has_the_figures_of_the_trials() {
 
 #[test]
 fn a_gap_counts_only_in_trials_in_which_something_failed() {
-    let any_node = "step = [{ at = '1s', do.kill = 'any node' }]";
-    let lab = Lab::new(&[CLUSTER, super::APP, any_node]);
+    let crash = "step = [{ at = '1s', do.crash = 'zone by seed' }]";
+    let lab = Lab::new(&[super::SENTINELS, super::APP, "spread.zones = 3", crash]);
     for options in ["", "--metric longest_gap"] {
         let report = lab.json(&format!("t.toml --trials 6 {options}"));
         let outage = score(&report, "total_downtime");
