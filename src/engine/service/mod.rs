@@ -1,7 +1,7 @@
 //! The availability of the service. When could nobody write, and why?
 //!
-//! [`Service`] is the state at one moment, and [`Availability`] the history of a run. All commands and
-//! screens take their outages from here. This module has facts only; `explain` has the words.
+//! [`Service`] is the state at one moment, and [`Availability`] the history of a run. All commands
+//! and screens take their outages from here. This module has facts only; `explain` has the words.
 //!
 //! - A slot is **served** at a place while a master that can be reached from there would accept a
 //!   write of a new key to it. Outside a cluster, a master and its replicas have one slot. With

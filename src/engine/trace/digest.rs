@@ -6,7 +6,7 @@ use crate::base::rng::mix;
 
 /// Version of the simulation model. Bump it whenever a change affects the results of runs.
 /// Otherwise `tests/lab/model.rs` fails, and prints the command that bumps it.
-pub const MODEL: u32 = 23;
+pub const MODEL: u32 = 24;
 
 /// Number of events between two intermediate digests.
 const EVENTS_PER_RUNG: u64 = 1024;

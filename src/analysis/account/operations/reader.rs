@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::migrations::Migrations;
-use super::work::{Work, slot_ranges};
+use super::work::{Work, cancels_takeover, slot_ranges};
 use super::{Failure, Operation, OperationKind, Operations, Progress};
 use super::{Reply, Request, ShutdownTimeout, ToolExit};
 use crate::slot::SlotSet;
@@ -157,6 +157,10 @@ impl OperationsReader {
         let is_direct = latest.kind == OperationKind::Command;
         if let Some(request) = latest.requests.iter_mut().rfind(|it| it.event == command) {
             request.reply = Some(reply);
+            if is_accepted && cancels_takeover(&request.text) {
+                let Request { node, text, .. } = request.clone();
+                self.cancel_takeovers(node, at, &text);
+            }
         }
         if !is_accepted {
             self.works.remove(&operation);
@@ -169,6 +173,13 @@ impl OperationsReader {
             (None, _) if !is_direct => {}
             (None, Some(error)) => self.fail(operation, at, Failure::Error(error)),
             (None, None) => self.end(operation, at, Progress::Done),
+        }
+    }
+
+    fn cancel_takeovers(&mut self, node: HostId, at: SimTime, command: &Arc<str>) {
+        let own = self.works.extract_if(.., |_, it| it.node == node && it.work == Work::Takeover);
+        for (operation, _) in Vec::from_iter(own) {
+            self.fail(operation, at, Failure::Abandoned(command.clone()));
         }
     }
 

@@ -169,3 +169,13 @@ fn only_a_shutdown_that_waits_in_vain_has_timed_out() {
     steps.push(step("5s", "resume = 'n4'"));
     assert_eq!(operations(&redis, &steps).shutdown_timeouts, []);
 }
+
+#[test]
+fn a_reset_ends_the_failover_that_a_replica_is_waiting_for() {
+    let steps = [
+        step("100ms", "pause = 'n1'"),
+        command("200ms", "n4", "CLUSTER FAILOVER"),
+        command("1s", "n4", "CLUSTER RESET"),
+    ];
+    assert_eq!(outcomes(CLUSTER, &steps), [r#"Abandoned("CLUSTER RESET")"#, "Done"]);
+}

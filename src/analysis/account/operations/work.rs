@@ -104,6 +104,12 @@ impl Work {
     }
 }
 
+/// Returns whether a replica drops its CLUSTER FAILOVER for this command, which it does not log.
+pub(super) fn cancels_takeover(command: &str) -> bool {
+    let command = command.to_ascii_uppercase();
+    command.starts_with("CLUSTER REPLICATE") || command.starts_with("CLUSTER RESET")
+}
+
 /// Reads the numbers in a command as the first and the last slots of ranges.
 fn slot_pairs(words: &[&str]) -> Box<SlotSet> {
     let numbers = Vec::from_iter(words.iter().filter_map(|word| slot_number(word)));

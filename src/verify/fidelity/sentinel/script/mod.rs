@@ -301,7 +301,7 @@ impl<'a> Recorder<'a> {
             let found =
                 self.sentinel_events().find(|(_, e)| e.event == kind).map(|(_, e)| e.clone());
             if found.is_some() {
-                // Availability for the time that the message takes to reach the script's main thread.
+                // Account for the time that the message takes to reach the script's main thread.
                 let us = 200 + u64::from(self.rng.below(600));
                 self.w.run_for(Dur::us(us));
                 return found;
