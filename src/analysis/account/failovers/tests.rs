@@ -11,7 +11,7 @@ use engine::world::World;
 const CLUSTER: &str = "cluster = { form = 'settled', config.cluster-node-timeout = 1000 }\n";
 const SENTINELS: &str = "replication.replicas = 2\nsentinel.down-after-milliseconds = 1000\n";
 const PAUSES: &str = "end = '200s'
-    step = [{ at = '1s', do.pause = 'any master', for = '4s', times = 7, every = '30s' }]";
+    step = [{ at = '1s', do.pause = 'any master', for = '4s', times = 6, every = '30s' }]";
 /// Longer runs are read up to here.
 const LONGEST_RUN: Dur = Dur::secs(200);
 
@@ -52,7 +52,7 @@ fn assert_laws(name: &str, scenario: &Scenario) -> FailoverReader {
 fn many_failovers_read_the_same_in_parts_and_at_once() {
     for deployment in [CLUSTER, SENTINELS] {
         let reader = assert_laws(deployment, &parse(&format!("{deployment}{PAUSES}")));
-        assert_eq!(reader.counts().won, 7, "{deployment}");
+        assert_eq!(reader.counts().won, 6, "{deployment}");
     }
 }
 

@@ -306,18 +306,20 @@ fn phases_are_those_of_explain() {
 
 #[test]
 fn the_silence_has_the_timeout_that_was_in_force() {
-    let mut text = "end = '20s'
-        cluster = { form = 'settled', config.cluster-node-timeout = 5000 }
-        step = [{ at = '2s', do.kill = 'n1' },"
-        .to_string();
-    for (at, timeout) in [("1s", 2000), ("9s", 7000)] {
-        for node in 2..=6 {
-            let run = format!("CONFIG SET cluster-node-timeout {timeout}");
-            text +=
-                &format!("{{ at = '{at}', do.command = {{ node = 'n{node}', run = '{run}' }} }},");
-        }
-    }
-    let mut player = Player::of(&parse(&format!("{text}]")));
+    let set_timeout = |at: &str, ms: u64| {
+        let run = format!("CONFIG SET cluster-node-timeout {ms}");
+        let step =
+            |n| format!("{{ at = '{at}', do.command = {{ node = 'n{n}', run = '{run}' }} }},");
+        String::from_iter((2..=6).map(step))
+    };
+    let text = format!(
+        "end = '20s'
+        cluster = {{ form = 'settled', config.cluster-node-timeout = 5000 }}
+        step = [{}{{ at = '2s', do.kill = 'n1' }},{}]",
+        set_timeout("1s", 2000),
+        set_timeout("9s", 7000)
+    );
+    let mut player = Player::of(&parse(&text));
     for time in [3000, 10_000] {
         player.go(time);
         let scene = player.scene();
