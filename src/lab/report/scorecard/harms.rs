@@ -87,12 +87,14 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
     for (variant, &(point, rows)) in case.variants.iter().enumerate() {
         let amount = |row: &TrialRow| {
             let mut value = if role == Role::Harm { harm(row, metric) } else { row.value(metric) }?;
+            let mut pause = 0.0;
             if skips_pauses && value.exact().is_some() && !has_trouble(row) {
+                pause = value.low();
                 value = Value::Exact(0.0);
             }
             let never_recovers = metric::never_recovers(&row.metrics);
             let is_final = value.exact().is_some() && metric::has_recovered(&row.metrics);
-            Some(Amount { trial: row.trial, value, never_recovers, is_final })
+            Some(Amount { trial: row.trial, value, pause, never_recovers, is_final })
         };
         sides.push(Side {
             variant,

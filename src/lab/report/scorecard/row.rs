@@ -48,9 +48,18 @@ pub(crate) struct Side {
 pub(crate) struct Amount {
     pub trial: u64,
     pub value: Value,
+    /// A gap that is no harm, and so has the value zero. Comparisons still need it, because a trial
+    /// with trouble may have no longer one.
+    pub pause: f64,
     pub never_recovers: bool,
     /// Whether the trial had recovered, and the value is exact. Only then can no more harm follow.
     pub is_final: bool,
+}
+
+impl Amount {
+    fn measured(&self) -> f64 {
+        self.value.low().max(self.pause)
+    }
 }
 
 impl Side {
@@ -100,7 +109,7 @@ impl Side {
     }
 
     pub fn mean(&self) -> f64 {
-        let sum: f64 = self.trials.iter().map(|amount| amount.value.low()).sum();
+        let sum: f64 = self.trials.iter().map(Amount::measured).sum();
         sum / self.trials.len().max(1) as f64
     }
 }
@@ -160,7 +169,7 @@ impl Row {
             return amount.value.low().min(1.0);
         }
         let is_endless = is_downtime && amount.never_recovers && amount.value.exact().is_none();
-        if is_endless { f64::INFINITY } else { amount.value.low() }
+        if is_endless { f64::INFINITY } else { amount.measured() }
     }
 
     /// Returns the share by which a value must exceed another to count as higher. With more shards,

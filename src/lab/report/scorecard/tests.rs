@@ -293,7 +293,7 @@ fn a_trial_that_never_recovers_counts_as_the_longest_in_a_median() {
             let never_recovers = trial < endless;
             let value =
                 if never_recovers { Value::AtLeast(120.0) } else { Value::Exact(trial as f64) };
-            Amount { trial, value, never_recovers, is_final: !never_recovers }
+            Amount { trial, value, pause: 0.0, never_recovers, is_final: !never_recovers }
         };
         let trials = (0..9).map(amount).collect();
         Side { variant: 0, point: 0, trials, has_run: true, has_formed: true }.typical()
