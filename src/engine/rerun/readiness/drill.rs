@@ -20,7 +20,8 @@ const CALM: Dur = Dur::secs(2);
 pub struct Drill {
     pub world: World,
     /// For each master among the victims, the [place](place_to_reach) in its stream that a
-    /// successor must have reached, and the same place under each later id of that stream. A server itself remembers only one failover.
+    /// successor must have reached, and the same place under each later id of that stream. A server
+    /// itself remembers only one failover.
     streams: Vec<Vec<(ReplId, i64)>>,
     availability: RunningAvailability,
     /// When the copy was last looked at.

@@ -1,6 +1,6 @@
 //! If a master, host or zone died now, would writes come back, on a replica in sync, and for new
-//! clients too? This finds out by killing it in a copy of the world. Nobody repairs anything there, and no
-//! further step happens.
+//! clients too? This finds out by killing it in a copy of the world. Nobody repairs anything there,
+//! and no further step happens.
 
 mod drill;
 mod ties;
