@@ -242,10 +242,14 @@ impl Summary {
             }
             (None, None) => return tr!("No failover took place.", "没有发生故障转移。"),
             (None, Some(attempt)) if attempt.milestones.is_manual => {
+                let commanded = self.attempts.iter().filter(|it| it.milestones.is_manual);
+                let masters = Vec::from_iter(BTreeSet::from_iter(commanded.map(|it| &it.master)));
+                let s = if masters.len() == 1 { "" } else { "s" };
+                let was = if masters.len() == 1 { "was" } else { "were" };
+                let masters = abbreviated_names(&masters);
                 return tr!(
-                    "The failover of {} by command was not completed.",
-                    "按命令对 {} 进行的故障转移没有完成。",
-                    attempt.master
+                    "The failover{s} of {masters} by command {was} not completed.",
+                    "按命令对 {masters} 进行的故障转移没有完成。"
                 );
             }
             (None, Some(attempt)) => &attempt.master,

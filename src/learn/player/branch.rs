@@ -237,7 +237,7 @@ impl Branch {
 
     /// Returns when the run ends. Until it [has been found](Branch::find_end), that may be too
     /// early.
-    pub fn end(&self, outline: &Outline) -> SimTime {
+    pub(crate) fn end(&self, outline: &Outline) -> SimTime {
         let scripted = self.formed_at() + self.ending.map_or(outline.end, |ending| ending.end);
         self.actions().last().map_or(scripted, |(at, _)| scripted.max(*at + TIME_AFTER_ACTION))
     }
@@ -254,7 +254,7 @@ impl Branch {
 
     /// Simulates about `events` more events of a formed deployment, towards the time at which
     /// `slotscope run` would end it.
-    pub fn find_end(&mut self, outline: &Outline, events: u64) {
+    pub(crate) fn find_end(&mut self, outline: &Outline, events: u64) {
         let end = self.end(outline);
         if self.totals_at_end.is_some() || self.run_ahead(end, events).is_none() {
             return;
@@ -349,7 +349,7 @@ impl Branch {
     }
 
     /// Returns the moment for which the branch has been prepared.
-    pub fn moment(&self, lang: Lang) -> stage::RunMoment<'_> {
+    pub(crate) fn moment(&self, lang: Lang) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();
         stage::RunMoment {
             timeline,
@@ -361,7 +361,7 @@ impl Branch {
     }
 
     /// Like [`Branch::moment`], for the coach.
-    pub fn watched_run(&self) -> WatchedRun<'_> {
+    pub(crate) fn watched_run(&self) -> WatchedRun<'_> {
         WatchedRun { timeline: self.current_timeline(), accounts: &self.accounts }
     }
 
@@ -378,7 +378,7 @@ impl Branch {
     }
 
     /// Keeps the line that the latest action came from.
-    pub fn keep_typed(&mut self, typed: Option<TypedCommand>) {
+    pub(crate) fn keep_typed(&mut self, typed: Option<TypedCommand>) {
         if let (Some(typed), Some(&(at, _))) = (typed, self.actions().last()) {
             self.typed.insert(at, typed);
         }
@@ -395,7 +395,11 @@ impl Branch {
 
     /// Runs until the command that was just sent has finished, and with it any wait that follows in
     /// the plan, but for at most `limit`. Returns the time that it reaches.
-    pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
+    pub(crate) fn finish_command(
+        &mut self,
+        limit: Dur,
+        mut advice: Option<Consultation>,
+    ) -> SimTime {
         let timeline = &mut self.timelines.ahead;
         let end = timeline.now() + limit;
         while timeline.now() < end

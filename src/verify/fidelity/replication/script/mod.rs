@@ -242,7 +242,7 @@ impl Recorder {
         if let Some(interval) = (CLOCK_STEPS + rate / 2).checked_div(rate) {
             let first = self.w.now() + self.draw_us(500..1100);
             self.writer = Some(RecorderWriter { first, interval, written: 0 });
-            // Availability for the time that the script takes to start the thread.
+            // Account for the time that the script takes to start the thread.
             self.spend(250..550);
         }
     }

@@ -104,7 +104,7 @@ impl Recorder<'_> {
         let sentinel = self.random_sentinels(1)[0];
         self.spend_on_commands(1);
         self.mark_fault_time();
-        // Availability for the time that the command takes to reach the sentinel.
+        // Account for the time that the command takes to reach the sentinel.
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
         self.w.ask(sentinel, &["SENTINEL", "FAILOVER", GROUP]);
         let second = self.w.ask(sentinel, &["SENTINEL", "FAILOVER", GROUP]);
