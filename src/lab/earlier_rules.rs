@@ -13,7 +13,7 @@ use engine::world::plan::{Action, NodeSpec, Plan};
 use engine::world::routine::MASTER_BY_SEED;
 
 /// The model of each earlier release, with that release and its commit.
-const RELEASES: [(u32, &str, &str); 7] = [
+const RELEASES: [(u32, &str, &str); 8] = [
     (2, "0.1.2", "5c0ee63"),
     (9, "0.1.3", "e469df2"),
     (11, "0.1.4", "e1a432f"),
@@ -21,6 +21,7 @@ const RELEASES: [(u32, &str, &str); 7] = [
     (19, "0.1.6", "2e180d17"),
     (21, "0.1.7", "fccec1d0"),
     (22, "0.1.8", "68c5177e"),
+    (23, "0.1.9", "c5ee488cc"),
 ];
 
 /// A rule of the cluster bus that a model has corrected.

@@ -42,10 +42,10 @@ fn texts(svg: &str) -> Vec<Vec<String>> {
     rows.into_values().collect()
 }
 
-/// Returns the outage, the failed and the lost writes, and the failovers of both runs.
+/// Returns the outage, the failed requests, the lost writes, and the failovers of both runs.
 fn table(svg: &str) -> Vec<Vec<String>> {
     let rows = texts(svg);
-    let headings = rows.iter().position(|row| row.contains(&"failed writes".into()));
+    let headings = rows.iter().position(|row| row.contains(&"failed requests".into()));
     let first = headings.unwrap_or_else(|| panic!("no table: {rows:#?}")) + 1;
     rows[first..first + 2].iter().map(|row| row[1..5].to_vec()).collect()
 }
@@ -69,7 +69,7 @@ fn figures_of_run(options: &str) -> Vec<String> {
     let trial: Value = serde_json::from_str(&trial).expect("JSON");
     vec![
         if is_open { format!("≥{longest}") } else { longest },
-        (writes("refused") + writes("unknown")).to_string(),
+        run["requests"]["failed"].to_string(),
         writes("lost").to_string(),
         trial["metrics"]["n_failovers"].as_f64().expect("a count").to_string(),
     ]
@@ -120,7 +120,7 @@ fn lab_offers_the_worst_trial_beside_the_mildest_value() {
         let trial = trials.iter().find(is_it).expect("the trial");
         let expected = [
             Dur((metric(trial, "outage") * 1000.0).round() as u64).rounded(),
-            (metric(trial, "n_writes_refused") + metric(trial, "n_writes_unknown")).to_string(),
+            metric(trial, "n_requests_failed").to_string(),
             metric(trial, "n_writes_lost").to_string(),
             metric(trial, "n_failovers").to_string(),
         ];

@@ -20,6 +20,16 @@ pub(crate) struct DiagnosisJson {
     standing: &'static str,
 }
 
+impl DiagnosisJson {
+    /// Healthy servers are not enough for a healthy deployment.
+    pub fn add_problems_of_clients(&mut self, problems: Vec<String>) {
+        if !problems.is_empty() {
+            self.standing = super::standing::Standing::Degraded.name();
+        }
+        self.problems.extend(problems);
+    }
+}
+
 /// A line of a process's reply or log.
 #[derive(Serialize)]
 pub(crate) struct CitationJson {

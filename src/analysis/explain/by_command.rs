@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::recap::KeyMoment;
+use crate::analysis::account::Account;
 use crate::analysis::account::failovers::{
-    AttemptRecord, EventKind, FailoverEvent, FailoverRecord, Failovers, SecondMaster, TracedRun,
+    AttemptRecord, EventKind, FailoverEvent, FailoverRecord, SecondMaster, TracedRun,
 };
 use crate::support::report::abbreviated_names;
 use engine::base::{SimTime, tr};
@@ -19,9 +19,10 @@ struct Timeout<'a> {
     election: Option<&'a AttemptRecord>,
 }
 
-pub(super) fn remarks(run: TracedRun<'_>, failovers: &Failovers) -> Vec<String> {
+pub(super) fn remarks(run: TracedRun<'_>, account: &Account) -> Vec<String> {
+    let failovers = &account.failovers;
     let mut remarks = Vec::new();
-    for &second in failovers.second_masters.iter() {
+    for &second in &failovers.second_masters {
         remarks.push(describe_second_master(run, second));
     }
     let mut all = Vec::from_iter(failovers.records.iter().flat_map(|record| timeouts(record)));
@@ -33,6 +34,8 @@ pub(super) fn remarks(run: TracedRun<'_>, failovers: &Failovers) -> Vec<String> 
                 let rivals = election.rivals.iter().copied();
                 split.insert(election.epoch, rivals.chain([timeout.replica]).collect());
             }
+            // The report already has the failure of an operator's command.
+            _ if account.operations.all.iter().any(|it| it.span.to == timeout.at) => {}
             _ => remarks.push(describe_timeout(run, timeout)),
         }
     }
@@ -42,16 +45,6 @@ pub(super) fn remarks(run: TracedRun<'_>, failovers: &Failovers) -> Vec<String> 
         remarks.push(describe_split_vote(run, losers.collect(), candidates));
     }
     remarks
-}
-
-/// Returns the moment in which a failover by command was given up.
-pub(super) fn ending(run: TracedRun<'_>, record: &FailoverRecord) -> Option<KeyMoment> {
-    let at = record.milestones.given_up?;
-    let timeout = timeouts(record).into_iter().find(|timeout| timeout.at == at)?;
-    let replica = run.names.host_name(timeout.replica);
-    let text =
-        tr!("CLUSTER FAILOVER on {replica} times out", "{replica} 上的 CLUSTER FAILOVER 超时");
-    Some(KeyMoment { at, text })
 }
 
 fn timeouts(record: &FailoverRecord) -> Vec<Timeout<'_>> {

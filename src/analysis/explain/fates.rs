@@ -3,7 +3,8 @@
 use super::recap::Recap;
 use super::summary::Restart;
 use super::{by_command, just_before};
-use crate::analysis::account::failovers::{Absence, Failovers, TracedRun};
+use crate::analysis::account::Account;
+use crate::analysis::account::failovers::{Absence, TracedRun};
 use engine::world::World;
 use engine::world::probe::stances::Role;
 
@@ -17,7 +18,8 @@ pub(super) struct MasterFates {
 }
 
 impl MasterFates {
-    pub fn of(w: &World, all: &Failovers) -> MasterFates {
+    pub fn of(w: &World, account: &Account) -> MasterFates {
+        let all = &account.failovers;
         if w.formed_at.is_none() {
             return MasterFates::default();
         }
@@ -28,7 +30,7 @@ impl MasterFates {
             failovers,
             attempts,
             restarts: restarts(w, &all.absences),
-            remarks: by_command::remarks(run, all),
+            remarks: by_command::remarks(run, account),
         }
     }
 }

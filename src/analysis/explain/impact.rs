@@ -70,10 +70,22 @@ pub(crate) fn split_sentence(availability: &Availability) -> Option<String> {
 /// Gives the gap in which a client was stuck.
 pub(crate) fn stuck_sentence(w: &World, writes: &Writes, stuck: &StuckClient) -> String {
     let client = w.names.host_name(stuck.client);
-    if writes.of_client(stuck.client).is_some_and(|it| it.ledger.acked == 0) {
+    let Some(longest) = writes.of_client(stuck.client).and_then(|it| it.gap_length()) else {
         return tr!("The client \"{client}\" could never write.", "客户端“{client}”始终无法写入。");
-    }
+    };
     let gap = stuck.span.length().readable();
+    let longest = longest.readable();
+    if gap != longest {
+        let open = if stuck.span.is_over {
+            String::new()
+        } else {
+            tr!(", and still is", "，仍未恢复")
+        };
+        return tr!(
+            "Besides its longest gap of {longest}, the client \"{client}\" was stuck for {gap}{open}.",
+            "除了 {longest} 的最长中断，客户端“{client}”还卡住了 {gap}{open}。"
+        );
+    }
     let target = if w.is_cluster() {
         tr!(" to at least one shard", "至少一个分片")
     } else {

@@ -161,7 +161,12 @@ fn describe_loss(w: &World, loss: Loss) -> String {
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
             let at = since_formed(w, loss.at).readable();
-            tr!("{} replaced {} at {at}", "{} 在 {at} 时接替了 {}", name(owner), name(master))
+            // Sentinels only see the promotion a moment later, and that is when a failover ends.
+            if w.plan.has_sentinels() {
+                tr!("{} had been a master since {at}", "{} 从 {at} 起已是主节点", name(owner))
+            } else {
+                tr!("{} replaced {} at {at}", "{} 在 {at} 时接替了 {}", name(owner), name(master))
+            }
         }
         LossCourse::Stray { .. } => tr!("another node was the master", "主节点是另一个节点"),
         LossCourse::Restart { master } if loss.cause == Cause::EmptyRestart => {

@@ -36,7 +36,6 @@ pub(super) fn recap(
         earlier_election: details.delays.earlier_election.map(|at| at.since(time_zero())),
         votes: deciding.map(votes_of),
         votes_needed: deciding.and_then(|attempt| attempt.needed),
-        ending: super::by_command::ending(run, record),
         remarks: remarks(run, record, details),
         reasons,
         ..common

@@ -82,7 +82,7 @@ impl Summary {
     pub fn of_account(w: &World, account: Account) -> Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
         let MasterFates { mut failovers, attempts, mut restarts, remarks } =
-            MasterFates::of(w, &account.failovers);
+            MasterFates::of(w, &account);
         failovers.sort_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
             recap.link_to(w, &account.availability);

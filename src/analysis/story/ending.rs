@@ -162,7 +162,12 @@ impl<'a> Ending<'a> {
 
     /// Returns the field `verdict`. Must be called in English.
     pub fn json(&self) -> Option<DiagnosisJson> {
-        self.diagnosis.as_ref().map(|diagnosis| diagnosis.json(self.world, &self.directory))
+        let diagnosis = self.diagnosis.as_ref()?;
+        let mut json = diagnosis.json(self.world, &self.directory);
+        if diagnosis.standing() == Standing::Healthy {
+            json.add_problems_of_clients(client_facts(self.world));
+        }
+        Some(json)
     }
 }
 

@@ -395,8 +395,8 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Nothing,
         label: |_| tr!("failed failovers", "失败的故障转移次数"),
         meaning: localized(
-            "Failovers that a replica, a sentinel or a command tried, and that have no winner.",
-            "从节点、哨兵或命令尝试过，但没有产生新主节点的故障转移。",
+            "Failovers, or attempts of sentinels, that did not end with a new master.",
+            "没有产生新主节点的故障转移，或哨兵失败的尝试。",
         ),
     },
     Definition {

@@ -4,9 +4,9 @@ use engine::base::{Dur, Rng, SimTime};
 use engine::check::ledger::LossCourse;
 use engine::check::{self, Run, Script};
 use engine::redis::tools::clients::Client;
-use engine::rerun::readiness::{Victim, readiness};
+use engine::rerun::readiness::{Aftermath, readiness_without};
 use engine::rerun::{Budget, OneByOne};
-use engine::service::{MIN_OUTAGE, Outage, Reason};
+use engine::service::{MIN_OUTAGE, Outage, Reason, Refusal};
 use engine::trace::{Event, Fact, HostId, Level};
 use engine::world::World;
 use engine::world::plan::Action;
@@ -224,11 +224,13 @@ pub fn false_alarms(subject: &Subject) -> Vec<String> {
     if account.writes.lost() + account.writes.lost_keys() > 0 || account.writes.acked() == 0 {
         alarms.push(format!("{:?}", account.writes));
     }
-    let masters = Vec::from_iter(account.service.writers.iter().copied().map(Victim::Master));
-    let found = readiness(&run.world, &masters, &mut Budget::new(u64::MAX, &OneByOne));
-    for (master, readiness) in masters.iter().zip(found) {
-        if readiness.is_none_or(|it| it.is_fatal()) {
-            alarms.push(format!("{master:?} cannot fail over: {readiness:?}"));
+    let masters = Vec::from_iter(account.service.writers.iter().map(|&master| vec![master]));
+    let found = readiness_without(&run.world, &masters, &mut Budget::new(u64::MAX, &OneByOne));
+    for (master, aftermath) in masters.iter().zip(found) {
+        let Aftermath { readiness, reason } = aftermath.expect("there is no budget");
+        // With min-replicas-to-write, the only replica does take over, and then lacks one itself.
+        if readiness.is_fatal() && reason != Some(Reason::Refuses(Refusal::TooFewReplicas)) {
+            alarms.push(format!("{master:?} cannot fail over: {readiness:?}, {reason:?}"));
         }
     }
     alarms

@@ -53,7 +53,7 @@ pub struct SecondMaster {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FailoverCounts {
     pub won: usize,
-    /// Failovers that were tried, and have no winner so far.
+    /// Failovers that were tried, or single attempts of sentinels, that have no winner so far.
     pub failed: usize,
     /// The attempts of all failovers.
     pub elections: usize,
@@ -89,7 +89,11 @@ impl Failovers {
         let mut counts = FailoverCounts::default();
         for record in &self.records {
             counts.won += usize::from(record.is_won());
-            counts.failed += usize::from(record.is_failed());
+            counts.failed += if record.method == Method::Sentinel {
+                record.attempts.iter().filter(|attempt| !attempt.has_promoted()).count()
+            } else {
+                usize::from(record.is_failed())
+            };
             counts.elections += record.attempts.len();
         }
         counts

@@ -22,7 +22,7 @@ use links::describe_links;
 use targets::target_names;
 
 /// If a process needs longer to exit, the SIGTERM has its own line.
-const PROMPT_EXIT: Dur = Dur::secs(1);
+const PROMPT_EXIT: Dur = Dur::ms(200);
 
 /// A fault, a repair or a command.
 #[derive(Clone, Debug)]

@@ -14,6 +14,7 @@ use super::writes::only_reads;
 use super::{Cue, Scene};
 use crate::learn::player::totals::LostWrites;
 use engine::base::{Dur, Id, SimTime, tr};
+use engine::check::Cause;
 use engine::redis::tools::clients::{ClientSpec, ReadFrom};
 use engine::trace::HostId;
 
@@ -63,8 +64,8 @@ impl Scene<'_> {
         self.bands_with_losses(clients, self.until_now(from, to), &losses, cue)
     }
 
-    /// Like [`Scene::client_bands`], with the losses of the replacement of `victim` at `promoted`,
-    /// but not those of other failovers.
+    /// Like [`Scene::client_bands`], with only the losses of the replacement of `victim` at
+    /// `promoted`, and the late writes that its fault has left in the network.
     pub(super) fn client_bands_of_failover(
         &self,
         clients: &[usize],
@@ -74,7 +75,7 @@ impl Scene<'_> {
         cue: &Cue,
     ) -> Vec<Band> {
         let mut losses = promoted.map_or(Vec::new(), |at| self.losses_of_failover(victim, at));
-        losses.extend(self.totals.losses.iter().filter(|lost| lost.replacement.is_none()));
+        losses.extend(self.totals.losses.iter().filter(|lost| lost.cause == Cause::Overtaken));
         self.bands_with_losses(clients, self.until_now(time.start, time.end), &losses, cue)
     }
 

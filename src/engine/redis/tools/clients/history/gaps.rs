@@ -101,7 +101,8 @@ struct OpenGap {
 
 impl OpenGap {
     fn note_setback(&mut self, setback: Setback, began: NodeTime, now: NodeTime) {
-        let began = began.max(*self.since.get_or_insert(began));
+        let first_failure = if now.since(began) < HELD_UP { now } else { began };
+        let began = began.max(*self.since.get_or_insert(first_failure));
         let from = self.struggle.map_or(began, |struggle| struggle.from);
         let previous = self.last_setback_at.max(from);
         let now = now.max(previous);
