@@ -167,7 +167,7 @@ fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
             continue;
         }
         for outage in &account.availability.outages {
-            let down = longest_time_down(w, outage, client.host);
+            let down = longest_time_down(w, account, outage, client.host);
             if gap + slack < down {
                 let name = w.names.host_name(client.host);
                 mistakes
@@ -179,7 +179,7 @@ fn gaps_shorter_than_outages(w: &World, account: &Account) -> Vec<String> {
 }
 
 /// Returns for how long one master, to whose slots a client writes, has served none of them.
-fn longest_time_down(w: &World, outage: &Outage, client: HostId) -> Dur {
+fn longest_time_down(w: &World, account: &Account, outage: &Outage, client: HostId) -> Dur {
     let Some(affected) = outage.clients.get(&client) else { return Dur::ZERO };
     let mut longest = Dur::ZERO;
     for (cause, span) in &outage.causes {
@@ -191,7 +191,12 @@ fn longest_time_down(w: &World, outage: &Outage, client: HostId) -> Dur {
             _ => true,
         };
         if is_for_all && writes_to(w, client, cause.master, span.from) {
-            longest = longest.max(span.overlap(affected.from, affected.to));
+            // After a failover, the cause may linger for a single slot that was being moved.
+            let failovers =
+                account.failovers.won().into_iter().filter(|it| it.is_about(cause.master));
+            let mut promotions = failovers.filter_map(|it| it.milestones.promoted);
+            let replaced = promotions.find(|&at| at > span.from).unwrap_or(SimTime::MAX);
+            longest = longest.max(span.overlap(affected.from, affected.to.min(replaced)));
         }
     }
     longest

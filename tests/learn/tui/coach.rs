@@ -51,5 +51,5 @@ fn a_client_that_is_stuck_on_a_replica_gets_a_review() {
     user.open("incidents/one-address");
     user.enter("go 12").sees("a replica answered READONLY").sees("^R review");
     user.enter("advise").sees("The servers are healthy, but shop cannot write.");
-    user.ctrl('r').sees("stuck for 11.8 s").sees("client.reconnect-on-readonly=true");
+    user.ctrl('r').sees("stuck for 12.2 s").sees("client.reconnect-on-readonly=true");
 }

@@ -69,6 +69,7 @@ pub struct Ledger {
     pub unserved: u64,
     /// Successful reads.
     pub reads: u64,
+    /// Reads that got an error or no reply.
     pub failed_reads: u64,
     /// Reads that returned an old value, although a newer one had been acknowledged before the read
     /// started.
