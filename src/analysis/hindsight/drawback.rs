@@ -115,9 +115,12 @@ impl PairedRuns<'_> {
             HarmKind::StuckClient if self.shortens_outage() => false,
             // Nothing is worse than a client that stays stuck anyway.
             HarmKind::StuckClient if self.before.iter().all(|it| it.amount(kind).is_open) => false,
-            // A longer outage says the same, and a count that is still growing may get as high.
+            // A longer outage or a needless failover says the same, and a count that is still
+            // growing may get as high.
             HarmKind::FailedRequests => {
-                !self.lengthens_outage() && !self.before.iter().any(|it| it.amount(kind).is_open)
+                !self.lengthens_outage()
+                    && !self.adds_needless_failovers()
+                    && !self.before.iter().any(|it| it.amount(kind).is_open)
             }
             HarmKind::Failovers => true,
             // Latency leaves out the requests that fail, so the same ones have to succeed.
@@ -136,6 +139,12 @@ impl PairedRuns<'_> {
         };
         let fault = self.occasion.fault();
         judging::has_only_more_to_lose(fault, losses(self.after), losses(self.before))
+    }
+
+    fn adds_needless_failovers(&self) -> bool {
+        let pairs = self.amounts(HarmKind::Failovers);
+        judging::counts(HarmKind::Failovers, self.occasion.fault())
+            && pairs.iter().all(|(before, after)| after.value > before.value)
     }
 
     fn lengthens_outage(&self) -> bool {

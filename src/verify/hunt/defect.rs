@@ -37,7 +37,7 @@ pub(crate) struct ClientImpact {
 impl ClientImpact {
     pub(crate) fn of(outcome: &Outcome) -> ClientImpact {
         let writes = Writes::of(&outcome.world, &outcome.book);
-        ClientImpact { lost: writes.lost(), gap: writes.longest_gap().unwrap_or_default() }
+        ClientImpact { lost: writes.total().lost, gap: writes.longest_gap().unwrap_or_default() }
     }
 
     /// Returns the minimum cost at which another run counts as reproducing the defect. If the

@@ -128,7 +128,7 @@ fn a_planned_stop_is_tried_with_a_handover() {
     report.has(&[
         "No failover began, because n1 was back within cluster-node-timeout (15 s).",
         "shutdown-on-sigterm=failover",
-        "n1 hands over first",
+        "-v has 1 more change that helped",
     ]);
     let report = in_inputs("causes", &words);
     report.has(&["n1 hands over first"]);

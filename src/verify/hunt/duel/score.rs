@@ -108,7 +108,8 @@ impl RunScore {
         let account = Account::of_run(outcome);
         let writes = account.writes.total();
         score.costs = BTreeMap::from([
-            (Cost::LostWrites, account.writes.lost()),
+            // A real server does not show what became of the writes of commands.
+            (Cost::LostWrites, writes.lost),
             (Cost::DivergedKeys, diverged_keys(w)),
             (Cost::TwoMasters, downtime.with_two_masters.0),
             (Cost::Downtime, downtime.total.0),
