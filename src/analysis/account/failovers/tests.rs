@@ -107,7 +107,7 @@ fn a_failed_attempt_of_sentinels_is_no_election_delay() {
     for path in ["sentinel/split-vote", "sentinel/chosen-replica-dies"] {
         let failovers = read(&run(&Scenario::load(path.as_ref()).expect("a scenario")));
         let [record] = failovers.won()[..] else { panic!("{path} has one failover") };
-        assert_eq!(failovers.counts().failed, 0, "{path}");
+        assert_eq!(failovers.counts().failed, record.attempts.len() - 1, "{path}");
         assert!(record.attempts.len() > 1, "{path}");
         let longest = record.milestones.outage_phases().into_iter().max_by_key(|it| it.length());
         assert_eq!(longest.map(|it| it.phase), Some(Phase::FailedAttempt), "{path}");
