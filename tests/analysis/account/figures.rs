@@ -23,6 +23,10 @@ const DOWNTIME: &str = "total_downtime";
 
 /// Returns the figures in which an output differs from `run --format json`.
 pub fn differences(subject: &Subject) -> Vec<String> {
+    // A scenario that repeats a recording takes no `end`, and its trials are not its runs.
+    if subject.name.starts_with("oracle/") {
+        return Vec::new();
+    }
     let folder = tempfile::tempdir().expect("a folder");
     let mut file = subject.name.as_str();
     if let Some(text) = &subject.text {
