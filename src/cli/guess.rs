@@ -1,7 +1,7 @@
 //! Turns a command line that was guessed into one that works, for the hint of its error.
 //!
 //! The first mistake is corrected by meaning, or else as a typo, and then the next one. A line is
-//! only suggested if it parses, all its options have an effect, and its settings exist.
+//! only suggested if it parses, all its options have an effect, and so have its settings.
 
 use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, stdin};
@@ -10,9 +10,9 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 
-use super::{typed::find_command, unused};
+use super::{overrides::Overrides, typed::find_command, unused};
 use crate::learn::tui::lesson::progress;
-use crate::scenario::{Directives, Scenario, library, vary::Setting};
+use crate::scenario::{Directives, faults::with_victim, library, vary::Setting};
 use engine::base::tr;
 use engine::params::mistyped;
 use engine::redis::rules::Version;
@@ -228,11 +228,13 @@ fn check_values(program: &Command, found: &ArgMatches, line: &[String]) -> Resul
     if command.get_name() == "slot" {
         return check_keys(found, line);
     }
+    let version = values("version").first().and_then(|name| Version::read(name).ok());
     let mut settings = Vec::new();
     for text in [values("set"), values("sweep")].concat() {
         let first_value = text.split(',').next().unwrap_or_default();
         settings.push(first_value.parse::<Setting>().map_err(|_| Vec::new())?);
-        if Scenario::load_with(Path::new(&scenario), &settings, Directives::Known).is_err() {
+        let overrides = Overrides { set: settings.clone(), version };
+        if overrides.load(Path::new(&scenario), Directives::Known).is_err() {
             // As an option, its key may have a meaning.
             let Some(at) = position(&text) else { return Err(Vec::new()) };
             return Err(by_meaning(&replaced(line, at - 1, 2, &[&format!("--{text}")]), at - 1));
@@ -316,7 +318,12 @@ fn for_option(program: &Command, line: &[String], at: usize) -> Vec<Line> {
     }
     let mut lines = by_meaning(line, at);
     if StandardFault::find(key).is_some() {
-        lines.push(replaced(line, at, length, &["--set", &format!("fault={key}")]));
+        if let Some([fault, victim]) = value.and_then(|node| with_victim(key, node)) {
+            lines.push(replaced(line, at, length, &["--set", &fault, "--set", &victim]));
+        }
+        if !line[at].contains('=') {
+            lines.push(replaced(line, at, 1, &["--set", &format!("fault={key}")]));
+        }
     }
     if let Some(value) = value {
         lines.push(with_sweeps(replaced(line, at, length, &["--set", &format!("{key}={value}")])));
@@ -347,6 +354,10 @@ fn for_word(line: &[String], at: usize) -> Vec<Line> {
     }
     if word.contains('=') {
         return vec![replaced(line, at, 1, &[&option])];
+    }
+    let fault = line[at - 1].strip_prefix("fault=");
+    if let Some([_, victim]) = fault.and_then(|fault| with_victim(fault, word)) {
+        return vec![replaced(line, at, 1, &["--set", &victim])];
     }
     let versions = Vec::from_iter(line[at..].iter().map_while(|word| version_of(word)));
     if !versions.is_empty() {

@@ -5,12 +5,14 @@ use std::{path::Path, sync::Arc};
 use super::{options::parse_version, stored_trial};
 use crate::lab::experiment::SCENARIO;
 use crate::lab::store;
+use crate::scenario::vary::effect::{self, Servers, Variant};
 use crate::scenario::vary::{Setting, run_length, vary};
 use crate::scenario::{self, Directives, Scenario, Source};
 use crate::support::files::shell_quote;
 use engine::base::{Error, tr};
 use engine::check::recovery::RunLength;
 use engine::redis::rules::Version;
+use engine::world::plan::Plan;
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct Overrides {
@@ -86,9 +88,36 @@ impl Overrides {
         run_length(&source.text, &self.set)
     }
 
-    /// Loads a file, a built-in scenario or a trial of a stored experiment, and applies the options
-    /// to all but its `source`.
+    /// Checks that each `--set` can affect at least one of the plans that `source` gives.
+    pub fn check(&self, source: &Source, plans: &[&Plan], servers: Servers) -> Result<(), Error> {
+        let variants = plans.iter().map(|plan| Variant { settings: self.settings(), plan });
+        effect::check(source, &Vec::from_iter(variants), servers)
+    }
+
+    /// Like [`Overrides::check`], for a scenario that runs in each of these versions, if any.
+    pub fn check_in_versions(
+        &self,
+        scenario: &Scenario,
+        versions: &[Version],
+        servers: Servers,
+    ) -> Result<(), Error> {
+        let mut plans = vec![Plan::clone(&scenario.plan); versions.len().max(1)];
+        for (plan, &version) in plans.iter_mut().zip(versions) {
+            plan.set_version(version);
+        }
+        self.check(&scenario.source, &Vec::from_iter(&plans), servers)
+    }
+
+    /// Loads a file, a built-in scenario or a trial of a stored experiment, applies the options to
+    /// all but its `source`, and checks them.
     pub fn load(&self, file: &Path, directives: Directives) -> Result<Scenario, Error> {
+        let scenario = self.load_unchecked(file, directives)?;
+        self.check(&scenario.source, &[&scenario.plan], directives.into())?;
+        Ok(scenario)
+    }
+
+    /// Like [`Overrides::load`], for a command that runs other plans too, and checks them together.
+    pub fn load_unchecked(&self, file: &Path, directives: Directives) -> Result<Scenario, Error> {
         let mut scenario = match store::folder_at(file) {
             Some(dir) if scenario::built_in_named(file).is_none() => {
                 stored_trial::load(dir, &self.settings(), directives)?

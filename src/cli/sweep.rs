@@ -5,6 +5,7 @@ use std::path::Path;
 use super::overrides::Overrides;
 use crate::lab::experiment::{SCENARIO, Sweep};
 use crate::learn::player::comparison::SweptRun;
+use crate::scenario::vary::effect::{self, Servers, Variant};
 use crate::scenario::{Directives, Scenario, Secrets, vary::Setting};
 use crate::support::files::shell_quote;
 use engine::base::{Error, error, text, tr};
@@ -43,12 +44,15 @@ impl SweepOption {
             all
         };
         // The file may be a pipe, and both runs need the same stand-ins.
-        let source = with(&first).load(file, Directives::Known)?.source;
+        let source = with(&first).load_unchecked(file, Directives::Known)?.source;
         let read = |setting: &Setting| -> Result<Scenario, Error> {
             let source = with(setting).apply(source.clone(), Directives::Known)?;
             Ok(Scenario::read(&source, Directives::Known)?)
         };
         let scenarios = [read(&first)?, read(&second)?];
+        let variants = [(&first, &scenarios[0]), (&second, &scenarios[1])]
+            .map(|(setting, run)| Variant { settings: with(setting).settings(), plan: &run.plan });
+        effect::check(&source, &variants, Servers::Simulated)?;
         let settings = [first, second].map(|setting| source.secrets.in_setting(&setting));
         Ok(Some(SweptPair { scenarios, settings }))
     }

@@ -52,9 +52,6 @@ const UNUSED_WITH: &[(&str, &str, &str)] = &[
 
 const ALL: &str = "*";
 
-const MILLISECOND_TIMEOUTS: [&str; 3] =
-    ["cluster-node-timeout", "down-after-milliseconds", "failover-timeout"];
-
 pub(super) fn warn(subcommand: &str, found: &ArgMatches) {
     let mut program = super::command();
     program.build();
@@ -66,25 +63,6 @@ pub(super) fn warn(subcommand: &str, found: &ArgMatches) {
             output::warn(reason);
             warned.push(option);
         }
-    }
-    for id in ["set", "sweep"] {
-        for setting in found.try_get_raw(id).ok().flatten().into_iter().flatten() {
-            warn_of_milliseconds(&setting.to_string_lossy());
-        }
-    }
-}
-
-/// A timeout of 5 is most likely meant as 5 s.
-fn warn_of_milliseconds(setting: &str) {
-    let Some((key, values)) = setting.split_once('=') else { return };
-    let is_tiny = |value: &&str| value.parse().is_ok_and(|ms: u32| (1..=60).contains(&ms));
-    if MILLISECOND_TIMEOUTS.iter().any(|name| key.ends_with(name))
-        && let Some(value) = values.split(',').find(is_tiny)
-    {
-        output::warn(tr!(
-            "{key}={value} means {value} ms. For seconds, write {value}s",
-            "{key}={value} 表示 {value} 毫秒。如果指的是秒，请写 {value}s"
-        ));
     }
 }
 

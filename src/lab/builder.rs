@@ -58,7 +58,7 @@ impl Lab {
     /// Runs the trials on all cores, and returns a row for each. The last sweep varies fastest.
     ///
     /// # Errors
-    /// If the scenario or a setting is invalid.
+    /// If the scenario or a setting is invalid, or a setting cannot affect the scenario.
     pub fn run(&self) -> Result<Vec<Row>, Error> {
         let source = Scenario::load(&self.scenario)?.source;
         let sweeps =
@@ -75,6 +75,7 @@ impl Lab {
             precision: None,
         };
         let experiment = Experiment::of(vec![source], identity, &[])?;
+        experiment.check_settings()?;
         let each = self.trials as usize;
         let count = experiment.grid.points.len() * each;
         let trials = par_map(count, |i| experiment.trial(i / each, (i % each) as u64));

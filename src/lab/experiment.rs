@@ -21,6 +21,7 @@ use super::{
     report::rows::TrialRow,
 };
 use crate::scenario::faults::FAULT;
+use crate::scenario::vary::effect::{self, Servers, Variant};
 use crate::scenario::vary::{Setting, run_length, vary};
 use crate::scenario::{Directives, Named, Scenario, Secrets, Source, has_key, named};
 use engine::base::{Dur, Error, Lang, error, text, tr};
@@ -153,6 +154,27 @@ impl Experiment {
             has_earlier_rule: false,
             had_true_secrets: false,
         })
+    }
+
+    /// Checks that each setting and sweep can affect each of the scenarios.
+    ///
+    /// # Errors
+    /// Says why one cannot.
+    pub(crate) fn check_settings(&self) -> Result<(), Error> {
+        effect::refuse_seed(&self.grid.settings(0), "--seed FIRST --trials COUNT")?;
+        let is_real = self.plans().any(|plan| plan.real_program().is_some());
+        let servers = if is_real { Servers::Real } else { Servers::Simulated };
+        for (index, source) in self.sources.iter().enumerate() {
+            let mut variants = Vec::new();
+            for (point, plan) in self.plans().enumerate() {
+                if self.grid.scenario_of(point) == index {
+                    variants.push(Variant { settings: self.grid.settings(point), plan });
+                }
+            }
+            let result = effect::check(source, &variants, servers);
+            result.map_err(|it| if self.sources.len() > 1 { it.at(&source.name) } else { it })?;
+        }
+        Ok(())
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.

@@ -113,14 +113,25 @@ fn step(fault: &StandardFault, file: &Table) -> Option<Table> {
         [only] => Value::from(only.as_str()),
         _ => Value::from(victims),
     };
-    let key = match (fault.action)(String::new()) {
-        Action::Cut { .. } => "cut.from",
-        Action::Restart { .. } => "restart.node",
-        other => action_key(&other),
-    };
+    let key = key_of_victims(fault);
     let mut text = format!("at = '{}'\ndo.{key} = {victims}\n", fault.at);
     text.extend(fault.lasts.map(|time| format!("for = '{time}'")));
     Some(text.parse().expect("valid TOML"))
+}
+
+fn key_of_victims(fault: &StandardFault) -> &'static str {
+    match (fault.action)(String::new()) {
+        Action::Cut { .. } => "cut.from",
+        Action::Restart { .. } => "restart.node",
+        other => action_key(&other),
+    }
+}
+
+/// Returns the two settings that aim a standard fault at a node. `None` unless the fault exists and
+/// has one step.
+pub(crate) fn with_victim(name: &str, node: &str) -> Option<[String; 2]> {
+    let fault = StandardFault::find(name).filter(|it| it.during.is_none() && name != NO_FAULT)?;
+    Some([format!("{FAULT}={name}"), format!("step.0.do.{}={node}", key_of_victims(fault))])
 }
 
 /// Returns what a victim means in this file, because a review also has the faults that suit only

@@ -153,9 +153,15 @@ impl Scenario {
         Level::Notice
     }
 
-    /// Returns what the player shows when it opens the scenario: the warning, or else the
-    /// directives without effect. The user did not write a lesson's directives, so it has no note.
+    /// Returns what the player shows when it opens the scenario: the settings without effect, the
+    /// warning, or else the directives without effect. The user did not write a lesson's
+    /// directives, so it has no note.
     pub(crate) fn opening_note(&self, lang: Lang) -> Option<String> {
+        if let Some(dormant) = lang.scope(|| self.dormant_settings())
+            && self.lesson.is_none()
+        {
+            return Some(dormant);
+        }
         let ignored = &self.ignored_directives;
         if ignored.is_empty() || self.lesson.is_some() {
             return self.model_warning(lang);

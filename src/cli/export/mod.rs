@@ -15,6 +15,7 @@ use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
 use super::sweep::{SweepOption, SweptPair};
 use crate::learn::web::{Session, page};
+use crate::scenario::vary::effect::Servers;
 use crate::scenario::{self, Directives, Scenario, Secrets, Source, lesson::Lang};
 use crate::support::files::{path_error, replace_file, shell_quote};
 use crate::support::platform::files::set_mode;
@@ -89,7 +90,10 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         Ok(Scenario::read(&args.overrides.apply(source, Directives::Known)?, Directives::Known)?)
     };
     let with_true_secrets = scenario::source(&args.file)?;
-    let scenario = load(with_true_secrets.clone().with_stand_ins(&Secrets::default()))?;
+    let written = with_true_secrets.clone().with_stand_ins(&Secrets::default());
+    let scenario = load(written.clone())?;
+    let servers = if args.deploy.is_some() { Servers::Both } else { Servers::Simulated };
+    args.overrides.check(&written, &[&scenario.plan], servers)?;
     let source = &scenario.source;
     note_ignored_directives(&scenario);
     let seed = args.seed.unwrap_or(scenario.seed);

@@ -23,6 +23,7 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::format_progress;
 use super::servers::{ServerOptions, describe_server_as};
+use crate::scenario::vary::effect::{self, Servers};
 use crate::scenario::{self, Scenario};
 use crate::support::files::{load_text, lookalike};
 use crate::support::parallel::set_threads;
@@ -281,17 +282,35 @@ impl HuntArgs {
 
     /// Loads a scenario. Checks the outputs, and that the target can start it.
     fn load(&self, file: &Path, target: &HuntTarget) -> Result<Scenario, Error> {
-        let base = self.overrides.load(file, self.servers.directives())?;
+        let base = self.load_unchecked(file, target)?;
+        self.check_settings(&base)?;
+        Ok(base)
+    }
+
+    fn load_unchecked(&self, file: &Path, target: &HuntTarget) -> Result<Scenario, Error> {
+        let base = self.overrides.load_unchecked(file, self.servers.directives())?;
         self.check_destinations()?;
         target.check_start(&base)?;
         Ok(base)
     }
 
+    fn check_settings(&self, base: &Scenario) -> Result<(), Error> {
+        effect::refuse_seed(&self.overrides.set, "--seeds FIRST..LAST")?;
+        let servers =
+            if self.servers.paths.is_empty() { Servers::Simulated } else { Servers::Both };
+        self.overrides.check_in_versions(base, &self.versions, servers)
+    }
+
     /// Returns the deployments to which a comparison gives random faults.
     fn bases(&self, target: &HuntTarget) -> Result<Vec<Scenario>, Error> {
         let Some(file) = &self.file else {
-            let load = |name: &&str| self.load(Path::new(name), target);
-            return USUAL_BASES.iter().map(load).collect();
+            let load = |name: &&str| self.load_unchecked(Path::new(name), target);
+            let bases: Vec<Scenario> = USUAL_BASES.iter().map(load).collect::<Result<_, _>>()?;
+            // A setting may be meant for only one of them.
+            if !bases.iter().any(|base| self.check_settings(base).is_ok()) {
+                self.check_settings(&bases[0])?;
+            }
+            return Ok(bases);
         };
         let base = self.load(file, target)?;
         self.servers.note_unused_settings(&base);

@@ -1,6 +1,7 @@
 //! The reports of an experiment: on the terminal, for programs, and in files.
 
 use crate::lab::report::gate;
+use crate::lab::report::no_effect;
 use crate::support::gate::Gate;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -201,7 +202,8 @@ impl Outputs {
             }),
             LabFormat::Csv => output::print(|out| csv::write(study, out)),
         };
-        for warning in study.unknown_rules.clone().into_iter().chain(verdict::warnings(study)) {
+        let openings = [no_effect::sentences(study), study.unknown_rules.clone()];
+        for warning in openings.into_iter().flatten().chain(verdict::warnings(study)) {
             output::warn(warning);
         }
         if let Some(failures) = Failures::of(study) {

@@ -83,6 +83,7 @@ struct LedgerJson {
     refused: u64,
     unknown: u64,
     pending: u64,
+    dropped: u64,
     kept: u64,
     lost: u64,
     lost_by_cause: BTreeMap<&'static str, u64>,
@@ -96,7 +97,6 @@ struct LedgerJson {
 struct WritesJson<'a> {
     #[serde(flatten)]
     total: LedgerJson,
-    /// The lost writes of commands. "Lost writes" in reports are these and `lost` together.
     lost_of_commands: u64,
     clients: BTreeMap<&'a str, ClientJson>,
 }
@@ -122,8 +122,6 @@ struct AppJson {
     refreshes: u64,
     /// Commands that were given up for want of an answer.
     timeouts: u64,
-    /// Commands that were not sent: too many were under way.
-    dropped: u64,
 }
 
 #[derive(Serialize)]
@@ -231,6 +229,7 @@ impl LedgerJson {
             refused: ledger.refused,
             unknown: ledger.unknown,
             pending: ledger.pending,
+            dropped: ledger.dropped,
             kept: ledger.kept,
             lost: ledger.lost,
             lost_by_cause: causes.map(|(cause, &count)| (cause.name(), count)).collect(),
@@ -251,7 +250,6 @@ impl AppJson {
             redirections: counts.redirections,
             refreshes: counts.refreshes,
             timeouts: counts.timeouts,
-            dropped: counts.dropped,
         }
     }
 }

@@ -107,6 +107,9 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     match args.format {
         Format::Text => show_report(&scenario, &outcome, &command_words(args, &source))?,
         Format::Json => {
+            if let Some(dormant) = scenario.dormant_settings() {
+                output::warn(dormant);
+            }
             let blame = blame(&outcome, &scenario.script, length, args.budget);
             outcome.is_stopped |= is_stopped();
             output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, &outcome, &blame)))?

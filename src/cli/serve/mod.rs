@@ -219,8 +219,9 @@ fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), Error> {
         None => (shape::from_options(args)?, Overrides { version: None, ..args.overrides.clone() }),
     };
     // Real clients need the true passwords. Errors and notes come from a copy without them.
-    let copy = overrides.apply(written.clone().with_stand_ins(&Secrets::default()), directives)?;
-    let notes = read(&copy)?.notes;
+    let copy = written.clone().with_stand_ins(&Secrets::default());
+    let Scenario { plan, notes, .. } = read(&overrides.apply(copy.clone(), directives)?)?;
+    overrides.check(&copy, &[&plan], directives.into())?;
     let mut source = overrides.apply(written, directives)?;
     if let Some(port) = args.port.filter(|_| args.file.is_some()) {
         let (moved, notes) = ports::move_to(Scenario::read(&source, directives)?, port)?;

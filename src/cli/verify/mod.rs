@@ -12,6 +12,7 @@ use super::output;
 use super::recording::Replay;
 use super::servers::ServerOptions;
 use crate::lab::store::restore_built_in_scenarios;
+use crate::scenario::vary::effect::{self, Servers, Variant};
 use crate::scenario::{Directives, Scenario, vary::Setting};
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
@@ -169,6 +170,11 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
         scenario = crate::scenario::vary::vary(&scenario.source, &args.set, Directives::Known)?;
     }
     let source = scenario.source.clone();
+    if !args.resume {
+        effect::refuse_seed(&args.set, "--seed N")?;
+        let variant = Variant { settings: args.set.clone(), plan: &scenario.plan };
+        effect::check(&source, &[variant], Servers::Both)?;
+    }
     // Both sides must start in the same way.
     if let Some(note) = scenario.start_from_files() {
         output::note(note);

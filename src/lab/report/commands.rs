@@ -1,10 +1,11 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
-use crate::lab::experiment::{Grid, SCENARIO, SERVER, Sweep, VERSION_OPTION};
+use crate::lab::experiment::{Grid, SCENARIO, SERVER, Sweep, VERSION_OPTION, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
-use crate::scenario::{path_in_command, vary::Setting};
+use crate::scenario::vary::effect::{Variant, effective};
+use crate::scenario::{Directives, path_in_command, vary::Setting};
 use crate::support::files::shell_quote;
 
 impl Provenance {
@@ -56,7 +57,7 @@ impl Provenance {
 impl Study<'_> {
     /// Returns the command that shows a trial: in the player, unless it ran on real servers.
     pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
-        self.command_without(None, point, seed)
+        self.command_without(None, &[point], seed)
     }
 
     /// Returns the index of the only sweep in which two points differ, if the player can show both.
@@ -66,7 +67,9 @@ impl Study<'_> {
             |&sweep: &usize| grid.points[first].at[sweep] != grid.points[second].at[sweep];
         let differing = Vec::from_iter((0..grid.identity.sweeps.len()).filter(differs));
         let [sweep] = differing[..] else { return None };
-        let is_setting = ![SCENARIO, "seed"].contains(&grid.identity.sweeps[sweep].key.as_str());
+        let key = grid.identity.sweeps[sweep].key.as_str();
+        let is_setting = ![SCENARIO, "seed"].contains(&key)
+            && self.accepted_settings(&[first, second]).iter().any(|setting| setting.key == key);
         (is_setting && self.provenance.programs.is_empty()).then_some(sweep)
     }
 
@@ -76,17 +79,41 @@ impl Study<'_> {
         let Sweep { key, values } = &grid.identity.sweeps[sweep];
         let values =
             points.map(|point| shell_quote(&values[grid.points[point].at[sweep]])).join(",");
-        let command = self.command_without(Some(key), points[0], seed);
+        let command = self.command_without(Some(key), &points, seed);
         format!("{command} --sweep {}={values}", shell_quote(key))
     }
 
-    fn command_without(&self, key: Option<&str>, point: usize, seed: u64) -> String {
+    /// Returns the settings of these points that a command for them alone accepts. Others may only
+    /// concern another version in the same experiment.
+    fn accepted_settings(&self, points: &[usize]) -> Vec<Setting> {
         let grid = self.results.grid;
+        let source = self.provenance.source(grid.scenario_of(points[0]));
+        let servers = Directives::new(!self.provenance.programs.is_empty()).into();
+        let mut accepted = Vec::new();
+        for &point in points {
+            let settings = grid.settings(point);
+            // The machine that merges folders may lack the scenario's configuration files.
+            accepted.extend(match load(&source, &settings) {
+                Ok(scenario) => {
+                    effective(&source, &Variant { settings, plan: &scenario.plan }, servers)
+                }
+                Err(_) => settings,
+            });
+        }
+        accepted
+    }
+
+    fn command_without(&self, key: Option<&str>, points: &[usize], seed: u64) -> String {
+        let grid = self.results.grid;
+        let point = points[0];
+        let accepted = self.accepted_settings(points);
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
         let mut command = format!("slotscope {verb} {} --seed {seed}", path_in_command(file));
-        for setting in grid.settings(point).iter().filter(|it| Some(it.key.as_str()) != key) {
-            command += &self.provenance.option(setting);
+        for setting in grid.settings(point) {
+            if Some(setting.key.as_str()) != key && accepted.contains(&setting) {
+                command += &self.provenance.option(&setting);
+            }
         }
         command
     }

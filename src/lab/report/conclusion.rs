@@ -7,7 +7,7 @@
 use super::availability::IncidentAllowance;
 use super::phrases::{contrast, failed_command, harms_of, overload, summary, unreadable_dump};
 use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
-use super::{blind_spots, study::Study};
+use super::{blind_spots, no_effect, study::Study};
 use crate::lab::metric::Metric;
 use crate::scenario::{faults::FAULT, vary::Setting};
 use crate::support::report::counted;
@@ -70,7 +70,8 @@ pub(crate) struct Conclusion<'a> {
 impl<'a> Conclusion<'a> {
     pub fn of(study: &'a Study<'a>) -> Conclusion<'a> {
         let mut conclusion = Conclusion::of_harms(study);
-        for text in failed_command(study).into_iter().chain(overload(study)) {
+        let openings = [failed_command(study), overload(study), no_effect::sentences(study)];
+        for text in openings.into_iter().flatten() {
             let first = &mut conclusion.sentences[0];
             first.text = tr!("{text} {}", "{text}{}", first.text);
         }
@@ -300,6 +301,11 @@ fn without_winner<'a>(study: &'a Study<'a>) -> Sentence<'a> {
             about(study, &scorecard.rows_of(harms.first().map_or(&study.downtime, |it| &it.metric)))
         }
     };
+    let may_hide_effect =
+        |spot: &_| matches!(spot, BlindSpot::NotSimulated | BlindSpot::EndedEarly);
+    if no_effect::are_all_equal(study) && !study.blind_spots.iter().any(may_hide_effect) {
+        return sentence;
+    }
     let faults = counted(study.drills(), "standard fault", "种标准故障");
     sentence.after(&if !study.blind_spots.is_empty() {
         tr!("No verdict.", "没有结论。")

@@ -28,8 +28,7 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     if let Some(failures) = &failures {
         page.paragraph("failed", &failures.summary);
     }
-    let idle_sweeps = verdict::sweeps_without_effect(study);
-    for warning in verdict::warnings(study).iter().chain(&study.notes).chain(&idle_sweeps) {
+    for warning in verdict::warnings(study).iter().chain(&study.notes) {
         page.paragraph("warning", warning);
     }
     add_evidence(&mut page, study, &conclusion);

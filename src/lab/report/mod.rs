@@ -21,6 +21,7 @@ pub(crate) mod gate;
 pub(crate) mod html;
 pub(crate) mod json;
 mod labels;
+pub(crate) mod no_effect;
 mod numeric;
 pub(crate) mod odds;
 pub(crate) mod origin;

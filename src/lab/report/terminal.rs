@@ -121,7 +121,7 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
     for warning in verdict::warnings(study) {
         report.warning(warning);
     }
-    for note in study.notes.iter().chain(&verdict::sweeps_without_effect(study)) {
+    for note in &study.notes {
         report.note(note);
     }
 }

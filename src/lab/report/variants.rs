@@ -7,6 +7,7 @@ use toml::Value;
 
 use crate::lab::experiment::{Grid, load};
 use crate::lab::provenance::Provenance;
+use crate::scenario::vary::{Setting, dormant::switched_off};
 use crate::scenario::versions::{deployment_summary, version_names};
 use crate::scenario::{self, faults::FAULT};
 use crate::support::report::abbreviated_names;
@@ -30,6 +31,8 @@ pub(super) struct Variants {
     shard_counts: BTreeSet<usize>,
     /// The directives that differ and can affect a failover, but whose effect is not simulated.
     pub unsimulated: BTreeSet<String>,
+    /// The keys of settings that have no effect in any variant, with the directive that is off.
+    pub dormant: BTreeMap<String, &'static str>,
     /// What differs between two files: a key, with its values if they can be shown.
     differences: Vec<String>,
 }
@@ -48,12 +51,20 @@ impl Variants {
         let mut variants = Variants::default();
         let mut first = None;
         let points = (0..grid.points.len()).step_by(grid.faults().len().max(1));
+        let is_complete = points.len() <= MAX_VARIANTS;
         for point in points.take(MAX_VARIANTS) {
             let mut settings = grid.settings(point);
             settings.retain(|setting| setting.key != FAULT);
             // The machine that merges folders may lack the scenario's configuration files.
             let source = provenance.source(grid.scenario_of(point));
             let Ok(scenario) = load(&source, &settings) else { continue };
+            for Setting { key, .. } in settings.iter().filter(|_| is_complete) {
+                match switched_off(key, &scenario.plan) {
+                    Some(switch) if point == 0 => variants.dormant.insert(key.clone(), switch),
+                    Some(_) => None,
+                    None => variants.dormant.remove(key),
+                };
+            }
             let is_real = !provenance.programs.is_empty();
             let server = version_names(&scenario.plan);
             if !is_real && !variants.servers.contains(&server) {

@@ -8,17 +8,27 @@
 //! n4. A table at the next free index is added to the list.
 //!
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
-//! turns it off. The key `fault` replaces the steps with a standard fault.
+//! turns it off. The key `fault` replaces the steps with a standard fault, and `suspect-after` is
+//! the node timeout of a cluster, or the same time of sentinels.
+//!
+//! [`vary`] applies any setting that the scenario's format allows. `effect` then refuses those that
+//! a user has typed in vain.
 
+pub(crate) mod dormant;
 pub(crate) mod edit;
+pub(crate) mod effect;
+#[cfg(test)]
+mod every_key;
 mod keys;
 mod places;
+mod spelling;
 
 use std::str::FromStr;
 
 use toml::{Table, Value};
 
 use self::edit::KeyEdit;
+pub(crate) use self::keys::SUSPECT_AFTER;
 use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
 pub(crate) use self::places::same_places_by_rule;
 use super::document::Document;
@@ -112,6 +122,34 @@ impl Source {
 
 /// Reads a scenario with `settings` applied. They do not change the text of its source.
 pub fn vary(
+    source: &Source,
+    settings: &[Setting],
+    directives: Directives,
+) -> Result<Scenario, Error> {
+    read_varied(source, settings, directives).map_err(|error| {
+        for (index, setting) in settings.iter().enumerate() {
+            let works = |instead: &[Setting]| {
+                read_varied(source, &[&settings[..index], instead].concat(), directives).is_ok()
+            };
+            // The correction would repeat a secret, and an earlier mistake spoils all attempts.
+            if source.secrets.in_setting(setting) == *setting
+                && let Some(correction) = spelling::correction(setting, &works)
+                && works(&[])
+                && path_is_known(source, setting, directives)
+            {
+                return correction;
+            }
+        }
+        error
+    })
+}
+
+fn path_is_known(source: &Source, setting: &Setting, directives: Directives) -> bool {
+    let file = source.text.parse().unwrap_or_default();
+    setting.key == FAULT || path_of(&setting.key, &file, directives).is_ok()
+}
+
+fn read_varied(
     source: &Source,
     settings: &[Setting],
     directives: Directives,

@@ -18,7 +18,7 @@ use crate::support::program::{Output, optimised, output};
 const HASH: &str = "646d6aa6f27732f214933dd262c36a959f0328df595b3abbd16995e0da4cdf7c";
 
 /// Stands for these options in a command.
-const SET: &str = "--set tls-client-key-file-pass=made-up-InSet";
+const SET: &str = "--set 'node.n2.config.rename-command=KEYS made-up-InSet'";
 const URL: &str = "redis://app:made-up-InUrl@127.0.0.1:1";
 
 /// The commands of a row share a folder. All must end with the row's exit code.
@@ -50,17 +50,18 @@ const STORIES: &[(i32, &[&str])] = &[
     (
         0,
         &[
-            "export all.toml SET --sweep tls-key-file-pass=made-up-InSweep,made-up-InFile \
+            "export all.toml SET --sweep 'node.n1.config.user=a >made-up-InSweep,a >made-up-InFile' \
          --svg a.svg --until 1s --cast a.cast",
-            "play inline.toml --sweep tls-key-file-pass=made-up-A,made-up-B --picture b.svg",
+            "play inline.toml --sweep 'node.n1.config.user=a >made-up-A,a >made-up-B' \
+         --picture b.svg",
         ],
     ),
     (0, &["play all.toml SET --at 750ms --picture a.svg", "learn all.toml SET --picture a.svg"]),
     (
         0,
         &[
-            "lab all.toml SET --sweep tls-key-file-pass=made-up-InSweep,made-up-InFile --trials 1 \
-         --out out --html a.html --svg a.svg -v",
+            "lab all.toml SET --sweep 'node.n1.config.user=a >made-up-InSweep,a >made-up-InFile' \
+         --trials 1 --out out --html a.html --svg a.svg -v",
             "lab merge out --html b.html --svg b.svg --json",
             "lab out --format csv",
         ],
@@ -96,6 +97,8 @@ const STORIES: &[(i32, &[&str])] = &[
             "run all.toml --password made-up-A",
             "run all.toml --set requirepass made-up-A",
             "run all.toml --requirepass=made-up-A",
+            "run all.toml --set tls-key-file-pass=made-up-A",
+            "lab all.toml --sweep tls-key-file-pass=made-up-A,made-up-B",
             "run all.toml --set requirepass=made-up-A --set masters=0",
             "run all.toml --set 'user=app on >made-up-A +nothing'",
             "run all.toml --set 'replication.config={requirepass=made-up-A}'",

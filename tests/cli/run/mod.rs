@@ -37,6 +37,8 @@ transcripts![
     replication_reports,
     routine_mistakes,
     routine_reports,
+    #[ignore = "slow: .ci/run long"]
+    settings,
     stuck_sentinels,
     timeline,
     unclosed_quotes,

@@ -17,7 +17,7 @@ pub fn reference_markdown() -> String {
     write_table(&mut out, Directive::is_modelled);
     out.push_str(
         "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change \
-         nothing in the simulator. Wherever one is given, a note says so.\n\n",
+         nothing in the simulator. In a file, one gets a note. In `--set` or `--sweep`, it is an error.\n\n",
     );
     let names = |risk: Risk| {
         let ignored = DIRECTIVES.iter().filter(|it| !it.is_modelled() && risk_of(it.name) == risk);

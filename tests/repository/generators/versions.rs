@@ -16,7 +16,7 @@ pub fn reference_markdown() -> String {
          known releases with those changes of their development branches that are listed here. \
          `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope \
          lab`:\n\n```sh\nslotscope lab failover --sweep \
-         version=redis-7.0,valkey-9.1\nslotscope lab failover --sweep \
+         version=redis-7.0,valkey-9.1\nslotscope lab failover --set cluster-node-timeout=2s --sweep \
          election.delay=fixed,scaled\n```\n\nEach release inherits the rules of its predecessor, \
          except for the changes listed here. Valkey is a fork of Redis 7.2.4. The last column \
          names pull requests and functions. A change marked **unconfirmed** comes from release \

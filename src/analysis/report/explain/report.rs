@@ -39,6 +39,7 @@ pub(crate) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
 fn lay_out_story(run: &ExplainedRun<'_>, summary: &Summary, size: StorySize) -> Report {
     let w = run.world;
     let mut report = Report::new(run.detail);
+    report.caveat(run.scenario.dormant_settings());
     if let Some((_, violation)) = first_rejection(w) {
         report.answer(Tone::Bad, tr!("{violation}.", "{violation}。"));
     } else if let Some(mishap) = w.mishaps.first() {

@@ -227,8 +227,9 @@ impl RunReport<'_> {
         let is_lesson = self.scenario.lesson.is_some();
         let operations = self.experience.operations;
         let unfinished = unfinished(self.outcome, operations, is_lesson, report.is_verbose());
-        let texts =
-            [&title, &verdict].into_iter().chain(&failure).chain(&caveat).chain(&unfinished);
+        let dormant = self.scenario.dormant_settings();
+        let others = [&dormant, &failure, &caveat, &unfinished];
+        let texts = [&title, &verdict].into_iter().chain(others.into_iter().flatten());
         let lines: usize = texts.map(|text| wrap::wrap(text, DEFAULT_WIDTH).len()).sum();
         // The title moves below the verdict if it would push the verdict too far down.
         let title_fits_above = lines <= VERDICT_LINES;
@@ -239,6 +240,7 @@ impl RunReport<'_> {
         if has_spare_line {
             report.blank();
         }
+        report.caveat(dormant);
         if let Some(failure) = failure {
             report.answer(Tone::Bad, failure);
         }

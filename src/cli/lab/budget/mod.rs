@@ -26,8 +26,9 @@ use crate::lab::budget::{
     Detector, Goal, MeasuredCost, Pauses, TIMEOUTS, add_missing_fault, best_candidate,
 };
 use crate::scenario::Directives;
+use crate::scenario::vary::{SUSPECT_AFTER, Setting, effect};
 use crate::support::job::Job;
-use engine::base::{Dur, Error, Lang, error, tr};
+use engine::base::{Dur, Error, Lang, error, text, tr};
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -145,12 +146,18 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     let source = args.overrides.apply(source, directives)?;
     let detector = Detector::of(&source, directives)?;
     let timeout = detector.directive();
-    if args.overrides.set.iter().any(|setting| setting.key.ends_with(timeout)) {
-        output::warn(tr!(
-            "--set {timeout} has no effect, because --timeouts names the values to try",
-            "--set {timeout} 不起作用，要尝试的取值由 --timeouts 指定"
-        ));
+    let is_timeout = |it: &&Setting| it.key == SUSPECT_AFTER || it.key.ends_with(timeout);
+    if let Some(Setting { key, value }) = args.overrides.set.iter().find(is_timeout) {
+        return Err(error!(
+            "`{key}` has no effect, because `lab budget` tries several timeouts",
+            "`lab budget` 会尝试多个超时时间，所以 `{key}` 不起作用"
+        )
+        .with_help(text!(
+            "name them, as in `--timeouts {value}`",
+            "请这样指定：`--timeouts {value}`"
+        )));
     }
+    effect::refuse_seed(&args.overrides.set, "--seed N")?;
     args.servers.note_unused_settings(&scenario);
     if matches!(directives, Directives::Known) {
         note_versions(&scenario);

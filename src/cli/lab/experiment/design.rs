@@ -21,6 +21,10 @@ pub(super) fn prepare(
 ) -> Result<(Experiment, Vec<Metric>), Error> {
     let options = &args.experiment;
     let mut experiment = design(args, sources)?;
+    // An experiment that has begun goes on with the settings that its release accepted.
+    if options.out.as_deref().and_then(store::sweeps_of).is_none() {
+        experiment.check_settings()?;
+    }
     options.outputs.check(&experiment.grid)?;
     let names = &options.outputs.metric;
     let metrics =

@@ -23,12 +23,14 @@ use crate::cli::signature::{Signed, origin};
 use crate::lab::report::verdict::recovery_warning;
 use crate::lab::versions::comparison::{KilledCase, VersionTrials};
 use crate::lab::{budget::Trials, releases};
+use crate::scenario::vary::Setting;
+use crate::scenario::vary::effect::{self, Servers};
 use crate::scenario::{Directives, Scenario};
 use crate::support::job::Job;
 use crate::support::report::counted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::check::recovery::RunLength;
-use engine::redis::rules::Version;
+use engine::redis::rules::{Version, rule};
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -105,6 +107,12 @@ pub fn run(args: &VersionsArgs) -> ExitCode {
     finish(try_run(args))
 }
 
+impl VersionsArgs {
+    fn compared(&self) -> &[Version] {
+        if self.versions.is_empty() { &Version::ALL } else { &self.versions }
+    }
+}
+
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
     if args.overrides.settings().iter().any(|setting| setting.key == "version") {
@@ -117,7 +125,20 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
             "请用 `--versions redis-7.0,valkey-9.1` 指定版本"
         )));
     }
-    let scenario = args.overrides.load(&args.file, Directives::Known)?;
+    if let Some(Setting { key, .. }) = args.overrides.set.iter().find(|it| rule(&it.key).is_some())
+    {
+        return Err(error!(
+            "`{key}` has no effect, because each version runs with its own rules",
+            "每个版本都使用自己的规则，所以 `{key}` 不起作用"
+        )
+        .with_help(text!(
+            "compare its values with `slotscope lab --sweep {key}=A,B`",
+            "请用 `slotscope lab --sweep {key}=A,B` 比较它的取值"
+        )));
+    }
+    effect::refuse_seed(&args.overrides.set, "--seed N")?;
+    let scenario = args.overrides.load_unchecked(&args.file, Directives::Known)?;
+    args.overrides.check_in_versions(&scenario, args.compared(), Servers::Simulated)?;
     let source = scenario.source.clone();
     let length = args.overrides.run_length(&source);
     note_ignored_directives(&scenario);
@@ -173,11 +194,10 @@ fn compare<'a>(
     scenario: &'a Scenario,
     length: RunLength,
 ) -> Result<VersionComparison<'a>, Error> {
-    let versions = if args.versions.is_empty() { &Version::ALL[..] } else { &args.versions };
     let trials = VersionTrials {
         scenario,
         settings: &args.overrides.set,
-        versions,
+        versions: args.compared(),
         killed: &args.killed,
         trials: Trials { count: args.trials, first_seed: args.seed },
         length,
@@ -191,7 +211,7 @@ fn compare<'a>(
         _ => Vec::new(),
     };
     let title = scenario.title_in(Lang::current());
-    let unknown_rules = releases::no_verdict(&releases::unknown_among(versions));
+    let unknown_rules = releases::no_verdict(&releases::unknown_among(args.compared()));
     Ok(VersionComparison { args, title, cases, unknown_rules, harms, is_stopped })
 }
 

@@ -3,14 +3,10 @@
 
 mod failures;
 
-use std::collections::BTreeMap;
-
 use super::phrases::contrast;
 use super::rows::TrialRow;
 use super::{blind_spots, study::Study};
-use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, Metric, Unsettled};
-use crate::scenario::faults::FAULT;
 use crate::support::report::{counted, grouped};
 use engine::base::tr;
 use engine::check::recovery::RunLength;
@@ -95,49 +91,6 @@ fn outage_warning(study: &Study<'_>, all: &str) -> Option<String> {
 
 fn has_open_outage(row: &TrialRow) -> bool {
     !metric::has_recovered(&row.metrics) && !metric::is_only_unsettled(&row.metrics)
-}
-
-/// Names each sweep whose values all gave the same runs.
-pub(super) fn sweeps_without_effect(study: &Study<'_>) -> Vec<String> {
-    let mut notes = Vec::new();
-    if study.unknown_rules.is_some() {
-        return notes;
-    }
-    for (index, sweep) in study.results.grid.identity.sweeps.iter().enumerate() {
-        let key = sweep.key.as_str();
-        if [SCENARIO, SERVER, FAULT].contains(&key) || !is_without_effect(study, index) {
-            continue;
-        }
-        notes.push(if key.ends_with("cluster-node-timeout") && study.has_sentinels(0) {
-            tr!(
-                "`{key}` has no effect without a cluster. Sentinels use `down-after-milliseconds`",
-                "`{key}` 只对集群有效，哨兵使用的是 `down-after-milliseconds`"
-            )
-        } else {
-            tr!(
-                "`{key}` had no effect: all of its values gave the same runs",
-                "`{key}` 没有起作用：它的各个取值得到的运行完全相同"
-            )
-        });
-    }
-    notes
-}
-
-/// Returns whether trials that differ only in this sweep were compared, and were all the same.
-fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
-    let mut first_rows: BTreeMap<(Vec<usize>, u64), &TrialRow> = BTreeMap::new();
-    for point in study.points() {
-        let mut others = study.results.grid.points[point].at.clone();
-        others.remove(sweep);
-        for row in study.trials(point) {
-            let first = first_rows.entry((others.clone(), row.trial)).or_insert(row);
-            if first.digest != row.digest || first.metrics != row.metrics {
-                return false;
-            }
-        }
-    }
-    let is_cut_short = |spot: &BlindSpot| matches!(spot, BlindSpot::NotRun | BlindSpot::EndedEarly);
-    first_rows.len() < study.results.rows.len() && !study.blind_spots.iter().any(is_cut_short)
 }
 
 /// Says why `--fail-if-worse` fails, if it does. It only passes on evidence.

@@ -6,6 +6,7 @@ use super::table::longest_outage;
 use super::{Subject, names::RunName, survey::RunSummary};
 use crate::learn::player::stage::Scene;
 use crate::learn::player::totals::Totals;
+use crate::scenario::vary::Setting;
 use crate::support::report::counted;
 use engine::base::{Dur, tr};
 
@@ -51,6 +52,12 @@ pub(super) fn background(subject: &Subject, [first, second]: &[RunSummary; 2]) -
         }
         // A change may add nodes, which a partition then names too.
         Subject::Review(_) => times(first) == times(second),
+        Subject::Sweep([Setting { key, .. }, _]) if first.digest == second.digest => {
+            return vec![tr!(
+                "`{key}` has no effect here: both values give the same run.",
+                "`{key}` 在这里不起作用：两个取值得到的运行完全相同。"
+            )];
+        }
         Subject::Sweep(_) => first.changes == second.changes,
     };
     let shared = if has_same_faults && !first.changes.is_empty() {

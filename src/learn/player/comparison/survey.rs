@@ -20,6 +20,7 @@ pub(super) struct RunSummary {
     pub has_recovered: bool,
     /// The steps of the scenario and the actions of the user that change the run.
     pub changes: Vec<(Dur, Action)>,
+    pub digest: String,
 }
 
 impl RunSummary {
@@ -83,6 +84,7 @@ fn summary(run: &Branch, outline: &Outline) -> RunSummary {
     let mut changes = Vec::from_iter(plan.steps.iter().map(|step| (step.at, step.action.clone())));
     changes.retain(|(_, action)| steps::changes(action) && !matches!(action, Action::Say { .. }));
 
+    let digest = moment.timeline.world().trace.digest.to_string();
     let mut moments = moment.moments(outline);
     moments.extend(Scene::new(moment).last_change_of_clients());
     let has_recovered = recovery(moment.timeline.world()) == Recovery::Complete;
@@ -104,5 +106,6 @@ fn summary(run: &Branch, outline: &Outline) -> RunSummary {
         last_news: last_news.map(|at| run.relative(at)),
         has_recovered,
         changes,
+        digest,
     }
 }
