@@ -22,7 +22,7 @@ pub(crate) const POOL_NAME: &str = "pool";
 const DATA_SIZE: &str = "1mb";
 
 /// Replaces the steps of a scenario file with the fault. It then runs until it has recovered.
-/// [`NO_FAULT`] only removes the steps.
+/// [`NO_FAULT`] only removes the steps. A restart policy stays if the fault sets it off.
 ///
 /// # Errors
 /// If no fault has this name. The message lists those that exist.
@@ -32,6 +32,7 @@ pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
         error!("there is no standard fault `{name}`", "没有名为 `{name}` 的标准故障")
             .with_help(text!("the faults are {names}", "可用的故障有 {names}"))
     })?;
+    let policy = if kills_without_end(fault) { restart_policy(file) } else { Vec::new() };
     // These describe the steps.
     if file.remove("step").is_some() {
         file.remove("breaks");
@@ -50,8 +51,28 @@ pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
     }
     file.entry("title").or_insert(title(fault));
     let steps = fault.during.into_iter().chain([fault]).filter_map(|it| step(it, file));
-    file.insert("step".into(), Vec::from_iter(steps).into());
+    file.insert("step".into(), Vec::from_iter(steps.chain(policy)).into());
     Ok(())
+}
+
+fn kills_without_end(fault: &StandardFault) -> bool {
+    matches!((fault.action)(String::new()), Action::Kill { .. }) && fault.lasts.is_none()
+}
+
+/// Returns the steps that start nodes after any process has been killed. They describe the
+/// deployment, and not one of its faults.
+fn restart_policy(file: &Table) -> Vec<Table> {
+    let mut policy = Vec::new();
+    for step in file.get("step").and_then(Value::as_array).into_iter().flatten() {
+        let (Some(after), Some(action)) = (step.get("after"), step.get("do")) else { continue };
+        let follows_any_kill =
+            after.get("what") == Some(&"killed".into()) && after.get("on").is_none();
+        if follows_any_kill && action.get("start").is_some() {
+            let keys = [("after".into(), after.clone()), ("do".into(), action.clone())];
+            policy.push(Table::from_iter(keys));
+        }
+    }
+    policy
 }
 
 fn title(fault: &StandardFault) -> Value {

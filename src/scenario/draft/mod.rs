@@ -55,6 +55,8 @@ pub(crate) struct Draft {
     spread: Spread,
     /// The number of replicas that must confirm each write.
     pub wait: Option<usize>,
+    /// The nodes and sentinels that start again after they were killed, by the time that it takes.
+    pub restarts: BTreeMap<Dur, Vec<String>>,
     /// Whether a run fails unless n1 is replaced. Otherwise, users can try any fault or timeout.
     pub expects_failover: bool,
     pub remarks: Remarks,
@@ -177,6 +179,12 @@ impl Draft {
         }
         let set = self.config.get(NODE_TIMEOUT).and_then(|value| value.parse::<u32>().ok());
         Dur::ms(set.map_or(Config::default().cluster_node_timeout, u64::from))
+    }
+
+    /// Returns the time after which n1 starts again, if it does.
+    pub fn restart_delay(&self) -> Option<Dur> {
+        let mut groups = self.restarts.iter();
+        groups.find(|(_, names)| names.iter().any(|name| name == "n1")).map(|(delay, _)| *delay)
     }
 
     pub fn set_timeout(&mut self, timeout: Dur) {

@@ -26,7 +26,11 @@ pub(super) fn write(draft: &Draft) -> String {
         }
         out.line("");
     }
-    out.key("title", quoted(&tr!("The master n1 is killed", "主节点 n1 被杀死")), None);
+    let title = match draft.restart_delay() {
+        Some(_) => tr!("The master n1 is killed and restarted", "主节点 n1 被杀死后重启"),
+        None => tr!("The master n1 is killed", "主节点 n1 被杀死"),
+    };
+    out.key("title", quoted(&title), None);
     match draft.masters {
         Some(masters) => cluster(&mut out, draft, masters),
         None => replication(&mut out, draft),
@@ -229,20 +233,46 @@ fn steps(out: &mut Toml, draft: &Draft) {
         ));
     }
 
+    restarts(out, draft);
+
     // A cluster needs up to one and a half timeouts to agree that a master has failed.
     let watch =
         Dur::secs((draft.timeout().as_ms() * 3 / 2).div_ceil(1000)).max(MIN_TIME_AFTER_FAULT);
+    let mut end = FAULT_AT + draft.restarts.keys().max().copied().unwrap_or_default() + watch;
+    // A restart would hide that n1 cannot be replaced.
+    if draft.expects_failover && draft.restart_delay().is_some() {
+        let comment =
+            tr!("nothing restarts n1 if its machine fails", "机器宕机时，没有谁会重启 n1");
+        out.table("[[step]]", comment);
+        out.key("at", time(end), None);
+        out.key("do.crash", quoted("n1"), None);
+        end = end + watch;
+    }
     out.table(
         "[[step]]",
         tr!("a run ends 10 s after its last step", "运行在最后一步的 10 s 后结束"),
     );
-    out.key("at", time(FAULT_AT + watch), None);
+    out.key("at", time(end), None);
     let comment = tr!("otherwise, the exit code is 1", "不满足时退出码为 1");
     if draft.expects_failover {
         out.key("expect.failover.of", quoted("n1"), comment);
     } else {
         out.key("expect.writes.client", quoted("app"), None);
         out.key("expect.writes.acked", quoted("> 0"), comment);
+    }
+}
+
+/// Writes the restart policy, in the form that `--set fault=kill` keeps.
+fn restarts(out: &mut Toml, draft: &Draft) {
+    for (delay, names) in &draft.restarts {
+        let comment = tr!(
+            "the restart policy; delete it if no node is killed",
+            "重启策略；不杀死节点时请删除这一步"
+        );
+        out.table("[[step]]", comment);
+        out.key("after.what", quoted("killed"), None);
+        out.key("after.delay", time(*delay), None);
+        out.names("do.start", names);
     }
 }
 

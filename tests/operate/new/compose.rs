@@ -58,7 +58,7 @@ fn translates_anchors_commands_and_copies() {
 #[test]
 fn a_password_that_is_not_known_is_no_mistake_but_a_missing_one_is() {
     let unknown = SENTINEL.replace("--requirepass hunter2", "--requirepass ${NOT_SET_HERE}");
-    from(&unknown).has(&["All passwords are equal"]);
+    from(&unknown).has(&["A password that is not known equals"]);
     from(&unknown).lacks(&["warning", "hunter2"]);
     from(&unknown.replace("--masterauth hunter2", "")).has(&["will not form", "masterauth"]);
     let unread = SENTINEL.replace("--masterauth hunter2", "--include /missing.conf");

@@ -1,7 +1,9 @@
 //! `slotscope new` and `slotscope scenarios`.
 
 mod compose;
+mod mistakes;
 mod replies;
+mod restarts;
 mod scenarios;
 mod schema;
 mod settings;

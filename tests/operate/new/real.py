@@ -2,9 +2,10 @@
 """Runs compose files with real servers, kills the first server, and looks for its successor.
 
 Each container gets its own files and its own network namespace, so this needs root but no Docker.
-A project whose folder is called `ok-...` or `part-...` must fail over, and any other must not.
-Exits with 1 if one does the opposite. Only what these projects use is understood, and Bitnami's
-scripts are replaced by the configuration that they write.
+A project whose folder is called `ok-...` or `part-...` must fail over. In one called `back-...` the
+server must come back with its data, and in `wipe-...` without it. Any other must do none of these.
+Exits with 1 if one does not. Only what these projects use is understood, and Bitnami's scripts are
+replaced by the configuration that they write.
 """
 
 import argparse
@@ -30,6 +31,14 @@ case $0 in *sentinel) default="$default --sentinel" ;; esac
 exec /real/bin/redis-server "$@" $default
 """
 
+FAILS_OVER = "fails over"
+COMES_BACK = "comes back with its data"
+WIPES = "comes back empty, and wipes its replicas"
+OUTCOMES = {"ok": FAILS_OVER, "part": FAILS_OVER, "back": COMES_BACK, "wipe": WIPES}
+# The value of a variable in a project without `.env`.
+EXPORTED = "made-up-pw"
+RESTART_SECONDS = 0.5
+
 
 def shell(command):
     subprocess.run(command, shell=True, check=True)
@@ -47,6 +56,14 @@ def wait_for(condition, seconds):
             return False
         time.sleep(0.5)
     return True
+
+
+def make_certificate(folder: Path) -> None:
+    """Writes a certificate that is its own authority."""
+    folder.mkdir()
+    request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=redis"
+    files = ["-keyout", folder / "key", "-out", folder / "crt"]
+    subprocess.run([*request.split(), *files], check=True, capture_output=True)
 
 
 def bitnami_command(image, environment, ip):
@@ -99,6 +116,7 @@ class Container:
         # The words that run a command in its network namespace.
         self.enter = []
         self.process = None
+        self.mounts: list[str] = []
 
     def networks(self):
         networks = self.service.get("networks", ["default"])
@@ -158,7 +176,14 @@ class Container:
             else:
                 mounts.append(f"mkdir -p {source} {root}{target}")
             mounts.append(f"mount --bind -o {''.join(options) or 'rw'} {source} {root}{target}")
+        for target in self.service.get("tmpfs", []):
+            mounts.append(f"mount -t tmpfs tmpfs {root}{target}")
         return mounts
+
+    def restarts(self) -> bool:
+        """Returns whether `docker compose` restarts it after a kill, which it does at once."""
+        policy = self.service.get("deploy", {}).get("restart_policy", {})
+        return policy.get("condition", self.service.get("restart", "no")) not in ("no", "none")
 
     def start(self, project):
         environment = self.service.get("environment", {})
@@ -172,7 +197,8 @@ class Container:
             command = bitnami_command(self.service["image"], environment, self.ips["default"])
         elif isinstance(command, str):
             command = shlex.split(command)
-        script = [*self.make_files(project), f'exec chroot {self.root} env -C /data "$@"']
+        self.mounts = self.mounts or self.make_files(project)
+        script = [*self.mounts, f'exec chroot {self.root} env -C /data "$@"']
         isolate = ["unshare", "-mpf", "--kill-child", "sh", "-ec", "\n".join(script), "sh"]
         self.process = subprocess.Popen(
             self.enter + isolate + command,
@@ -188,16 +214,17 @@ class Container:
 
 
 class Server:
-    def __init__(self, container, passwords):
+    def __init__(self, container, passwords, tls: list[str]):
         self.container = container
+        self.port = container.port()
         logins = [[], *(["-a", it] for it in passwords), ["--user", "app", "-a", "made-up-app"]]
-        for login in logins:
+        for login in [*logins, tls]:
             self.login = login
             if "role:" in self.ask("info"):
                 break
 
     def ask(self, *words):
-        client = ["timeout", "5", "redis-cli", "-p", self.container.port(), *self.login]
+        client = ["timeout", "5", "redis-cli", "-p", self.port, *self.login]
         command = [*self.container.enter, *client, *words]
         return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip()
 
@@ -215,10 +242,16 @@ class Project:
         self.networks = {}
         values = variables(self.folder / ".env")
         text = (self.folder / "compose.yaml").read_text()
-        text = re.sub(r"\$\$|\$\{(\w+)\}", lambda it: values[it[1]] if it[1] else "$", text)
+        unset = "" if values else EXPORTED
+        text = re.sub(
+            r"\$\$|\$\{(\w+)\}", lambda it: values.get(it[1], unset) if it[1] else "$", text
+        )
         self.file = yaml.safe_load(text)
         texts = "".join(path.read_text() for path in self.folder.iterdir())
         self.passwords = set(re.findall(r"made-up-\w+", texts))
+        tls = self.folder / "tls"
+        make_certificate(tls)
+        self.tls = ["--tls", "--insecure", "--cert", f"{tls}/crt", "--key", f"{tls}/key"]
         self.containers = [
             Container(name, service, work / f"{name}-{copy}")
             for name, service in self.file["services"].items()
@@ -243,8 +276,8 @@ class Project:
             shell(f"ip link add {bridge} up type bridge")
         return self.networks[name]
 
-    def failure(self):
-        """Says why there is no failover, if there is none."""
+    def outcome(self) -> str:
+        """Says what follows the death of the first server, or why the deployment does not form."""
         shell("ip link set lo up")
         for container in self.containers:
             container.connect(self)
@@ -254,7 +287,7 @@ class Project:
         for container in self.containers:
             if container.name != "init" and container.process.poll() is not None:
                 return f"{container.name} exits: {container.log.read_text().splitlines()[-1]}"
-        servers = [Server(it, self.passwords) for it in self.containers if it.port()]
+        servers = [Server(it, self.passwords, self.tls) for it in self.containers if it.port()]
         first = servers[0]
         # In a cluster, the key `b` belongs to the first master.
         if not wait_for(lambda: first.ask("set", "b", "1") == "OK", 10):
@@ -264,9 +297,20 @@ class Project:
         time.sleep(11)
         replicas = [server for server in servers if not server.is_master()]
         first.container.process.kill()
-        if not wait_for(lambda: any(it.ask("incr", "b") == "2" for it in replicas), 40):
-            return "no replica is promoted" if is_synced else "a replica does not sync"
-        return None
+        first.container.process.wait()
+        if first.container.restarts():
+            time.sleep(RESTART_SECONDS)
+            first.container.start(self)
+        if wait_for(lambda: any(it.ask("set", "b", "2", "get") == "1" for it in replicas), 40):
+            return FAILS_OVER
+        if not is_synced:
+            return "a replica does not sync"
+        if first.is_master() and all(server.is_in_sync() for server in servers):
+            if first.ask("get", "b") == "1":
+                return COMES_BACK
+            if all(server.ask("dbsize") == "0" for server in servers):
+                return WIPES
+        return "no replica is promoted"
 
 
 def main():
@@ -278,9 +322,10 @@ def main():
     options = parser.parse_args()
     if options.work:
         [source] = options.projects
-        failure = Project(source, options.work, options.server).failure()
-        is_expected = (failure is None) == source.name.startswith(("ok-", "part-"))
-        print(f"{'' if is_expected else 'UNEXPECTED '}{source.name}: {failure or 'fails over'}")
+        outcome = Project(source, options.work, options.server).outcome()
+        expected = OUTCOMES.get(source.name.split("-")[0])
+        is_expected = outcome == expected if expected else outcome not in OUTCOMES.values()
+        print(f"{'' if is_expected else 'UNEXPECTED '}{source.name}: {outcome}")
         return 0 if is_expected else 1
 
     def run(source):

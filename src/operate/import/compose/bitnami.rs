@@ -10,6 +10,8 @@ use engine::base::tr;
 /// The values of `REDIS_REPLICATION_MODE` in Bitnami's images.
 const REPLICA_MODES: [&str; 2] = ["slave", "replica"];
 const MASTER_MODES: [&str; 2] = ["master", "primary"];
+/// The options with which the images override their configuration files.
+const FOREGROUND: [&str; 2] = ["--daemonize", "no"];
 const MASTER_PASSWORD: [&str; 2] = ["MASTER_PASSWORD", "PRIMARY_PASSWORD"];
 
 impl Container<'_> {
@@ -68,6 +70,34 @@ impl Container<'_> {
         words
     }
 
+    /// Returns the options for the TLS port. It replaces the plain one if both are `default`.
+    fn bitnami_tls_ports(&self, prefix: &str, default: &str) -> Vec<String> {
+        let [plain, tls, old] =
+            ["PORT_NUMBER", "TLS_PORT_NUMBER", "TLS_PORT"].map(|name| format!("{prefix}{name}"));
+        let port = self.setting_or(&[&tls, &old], default);
+        let mut words = owned(&["--tls-port", &port]);
+        if port == default && self.setting_or(&[&plain], default) == default {
+            words.extend(owned(&["--port", "0"]));
+        }
+        words
+    }
+
+    fn bitnami_tls(&self, is_final: bool) -> Vec<String> {
+        let mut words = Vec::new();
+        if !self.is_enabled("TLS_ENABLED", "no") {
+            return words;
+        }
+        if !is_final {
+            words = self.bitnami_tls_ports("", "6379");
+        }
+        if self.image.is_bitnami_cluster() {
+            words.extend(owned(&["--tls-cluster", "yes", "--tls-replication", "yes"]));
+        } else if !is_final && self.given(&["REPLICATION_MODE"]).is_some() {
+            words.extend(owned(&["--tls-replication", "yes"]));
+        }
+        words
+    }
+
     fn bitnami_cluster_options(&self) -> Vec<String> {
         let mut words = owned(&["--cluster-enabled", "yes"]);
         if self.allows_empty_password() {
@@ -115,6 +145,7 @@ impl Container<'_> {
         {
             words.extend(["--port".into(), port]);
         }
+        words.extend(self.bitnami_tls(is_final));
         if is_cluster {
             words.extend(self.bitnami_cluster_options());
         } else if self.is_one_of("REPLICATION_MODE", "master", &REPLICA_MODES, &MASTER_MODES) {
@@ -129,6 +160,7 @@ impl Container<'_> {
         if !is_final && let Some(file) = self.bitnami_file(&["overrides.conf"]) {
             words.extend(["--include".into(), file]);
         }
+        words.extend(owned(&FOREGROUND));
         self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
         let is_checked = self.entrypoint.is_empty() && self.service.missing.is_empty();
         let lacks_password = self.given(&["PASSWORD"]).is_none() && !self.allows_empty_password();
@@ -161,7 +193,7 @@ impl Container<'_> {
             Some(file) => vec![file, "--sentinel".into()],
             None => self.bitnami_sentinel_options(),
         };
-        self.start_server(&[&words, options].concat());
+        self.start_server(&[words, owned(&FOREGROUND), options.to_vec()].concat());
     }
 
     /// Returns, as options, the lines that the image writes into sentinel.conf.
@@ -192,6 +224,10 @@ impl Container<'_> {
         words.extend(self.option(&["--sentinel", "announce-port"], &["SENTINEL_ANNOUNCE_PORT"]));
         words.extend(self.option(&["--requirepass"], &["SENTINEL_PASSWORD"]));
         words.extend(self.option(&["--port"], &["SENTINEL_PORT_NUMBER"]));
+        if self.is_enabled("SENTINEL_TLS_ENABLED", "no") {
+            words.extend(self.bitnami_tls_ports("SENTINEL_", "26379"));
+            words.extend(owned(&["--tls-replication", "yes"]));
+        }
         words
     }
 }

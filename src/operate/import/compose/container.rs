@@ -9,7 +9,7 @@ use super::server::{Creation, ServerConfig};
 use super::service::{ComposeService, MountSource};
 use super::variables::Variables;
 use super::{Project, dockerfile};
-use engine::base::Error;
+use engine::base::{Dur, Error};
 
 /// The working directory of the official images.
 const DATA_DIR: &str = "/data";
@@ -38,6 +38,10 @@ pub(super) struct Container<'a> {
     pub is_uncertain: bool,
     /// The results of `$(...)` in its scripts. A host name among them represents its address.
     pub computed: BTreeSet<String>,
+    /// The time that its scripts have slept so far.
+    pub slept: Dur,
+    /// Whether it has started a daemon, and since then nothing that may keep running.
+    pub exits_after_daemon: bool,
 }
 
 /// Works out what the containers of a service would do.
@@ -58,6 +62,8 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a ComposeService) -> Co
         undecodable: None,
         is_uncertain: false,
         computed: BTreeSet::new(),
+        slept: Dur::ZERO,
+        exits_after_daemon: false,
     };
     if let Some(build) = &service.build {
         dockerfile::apply(&mut container, build);
@@ -87,6 +93,18 @@ impl Container<'_> {
     /// creation of a cluster.
     pub fn runs_unknown_program(&self) -> bool {
         self.image.is_known() && self.servers.is_empty() && self.creations.is_empty()
+    }
+
+    /// Records that a program may run for as long as the container is wanted.
+    pub fn keep_running(&mut self) {
+        self.exits_after_daemon = false;
+    }
+
+    /// Records that supervisord restarts the servers from this index on.
+    pub fn supervise(&mut self, first: usize) {
+        for server in &mut self.servers[first..] {
+            server.is_supervised = !server.is_daemon();
+        }
     }
 
     /// Returns a path from the root, without `.` and `..`.

@@ -4,6 +4,7 @@
 use std::mem::discriminant;
 
 use super::finder::MIN_MASTERS;
+use super::tls::TlsMismatch;
 use crate::support::report::abbreviated_names;
 use engine::base::{Bilingual, Error, error, text};
 
@@ -17,11 +18,18 @@ pub(super) enum Defect {
     PortTaken { first: String, second: String, port: u16 },
     SharedFile { first: String, second: String, path: String },
     ReadOnlyFile { host: String, path: String },
+    NoSuchRestartPolicy { host: String, policy: String },
+    RestartWithoutNodesConf { host: String },
     DifferentMasterNames { first: String, second: String },
     CreationOnLoopback { creator: String, address: String, to: String },
     CreationWithoutPassword { creator: String, to: String },
     NotClusterNodes(Vec<String>),
     TooFewMasters { creator: String },
+    OneSidedTls { from: String, to: String, mismatch: TlsMismatch },
+    CreationWithOneSidedTls { creator: String, to: String, mismatch: TlsMismatch },
+    AnnouncesOtherTransport { from: String, to: String, uses_tls: bool },
+    MixedBus { with: String, without: Vec<String> },
+    BusWithoutPort { hosts: Vec<String>, uses_tls: bool },
 }
 
 /// Returns an error for the first defect of each kind.
@@ -76,6 +84,16 @@ impl Defect {
                 "{host} would not start, because it saves its state in {path}, which is read-only",
                 "{host} 将无法启动，因为它要把状态保存到 {path}，而这个文件是只读的"
             ),
+            Defect::NoSuchRestartPolicy { host, policy } => error!(
+                "Docker would not start {host}, because `{policy}` is not a restart policy",
+                "Docker 不会启动 {host}，因为 `{policy}` 不是有效的重启策略"
+            ),
+            Defect::RestartWithoutNodesConf { host } => error!(
+                "{host} would be restarted without its nodes.conf, which is in a tmpfs. It could \
+                 not rejoin the cluster, and its replicas may copy its empty dataset",
+                "{host} 的 nodes.conf 位于 tmpfs 中，重启后就会丢失。它将无法重新加入集群，\
+                 它的从节点还可能复制它的空数据"
+            ),
             Defect::DifferentMasterNames { first, second } => error!(
                 "{first} and {second} have different names for the master, so they do not work \
                  together",
@@ -102,6 +120,45 @@ impl Defect {
                  {MIN_MASTERS} masters",
                 "{creator} 无法创建集群，因为 redis-cli 要求至少有 {MIN_MASTERS} 个主节点"
             ),
+            Defect::OneSidedTls { from, to, mismatch } => {
+                let why = mismatch_reason(from, to, *mismatch);
+                error!("{from} cannot reach {to}, because {why}", "{from} 连不上 {to}，因为 {why}")
+            }
+            Defect::CreationWithOneSidedTls { creator, to, mismatch } => {
+                let why = mismatch_reason("redis-cli", to, *mismatch);
+                error!(
+                    "{creator} cannot create the cluster, because {why}",
+                    "{creator} 无法创建集群，因为 {why}"
+                )
+            }
+            Defect::AnnouncesOtherTransport { from, to, uses_tls: true } => error!(
+                "{from} cannot reach {to}, because it uses TLS and {to} announces its plain port",
+                "{from} 连不上 {to}，因为它使用 TLS，而 {to} 通告的是明文端口"
+            ),
+            Defect::AnnouncesOtherTransport { from, to, uses_tls: false } => error!(
+                "{from} cannot reach {to}, because it uses no TLS and {to} announces its TLS port",
+                "{from} 连不上 {to}，因为它不使用 TLS，而 {to} 通告的是 TLS 端口"
+            ),
+            Defect::MixedBus { with, without } => {
+                let without = Bilingual::new(|| abbreviated_names(without));
+                error!(
+                    "the cluster bus uses TLS on {with}, but not on {without}",
+                    "{with} 的集群总线使用 TLS，{without} 的却没有使用"
+                )
+            }
+            Defect::BusWithoutPort { hosts, uses_tls } => {
+                let hosts = Bilingual::new(|| abbreviated_names(hosts));
+                if *uses_tls {
+                    return error!(
+                        "the cluster bus uses TLS, but there is no TLS port on {hosts}",
+                        "集群总线使用 TLS，但 {hosts} 没有 TLS 端口"
+                    );
+                }
+                error!(
+                    "the cluster bus uses no TLS, but there is only a TLS port on {hosts}",
+                    "集群总线不使用 TLS，但 {hosts} 只有 TLS 端口"
+                )
+            }
         }
     }
 
@@ -137,6 +194,16 @@ impl Defect {
                 "mount a writable folder, or copy the file to one before the server starts",
                 "请挂载可写的目录，或在启动前把文件复制到可写的目录中"
             ),
+            Defect::NoSuchRestartPolicy { .. } => text!(
+                "`restart` takes `no`, `always`, `on-failure` or `unless-stopped`, and `condition` \
+                 takes `none`, `on-failure` or `any`",
+                "`restart` 可以是 `no`、`always`、`on-failure` 或 `unless-stopped`，`condition` \
+                 可以是 `none`、`on-failure` 或 `any`"
+            ),
+            Defect::RestartWithoutNodesConf { .. } => text!(
+                "replace the tmpfs with a volume, or set `restart: \"no\"`",
+                "请把 tmpfs 换成卷，或者设置 `restart: \"no\"`"
+            ),
             Defect::DifferentMasterNames { .. } => text!(
                 "use the same name in every `sentinel monitor` line",
                 "请在每个 `sentinel monitor` 中使用同一个名字"
@@ -155,6 +222,53 @@ impl Defect {
                 "add nodes, or lower `--cluster-replicas`",
                 "请增加节点，或调低 `--cluster-replicas`"
             ),
+            Defect::OneSidedTls { mismatch: TlsMismatch::OtherPort { port, .. }, .. }
+            | Defect::CreationWithOneSidedTls {
+                mismatch: TlsMismatch::OtherPort { port, .. },
+                ..
+            } => text!("use port {port}", "请使用端口 {port}"),
+            Defect::OneSidedTls { .. } | Defect::AnnouncesOtherTransport { .. } => text!(
+                "give every server and sentinel a `tls-port`, certificates and `tls-replication \
+                 yes`, or none of them. A master needs this too, because a failover makes it a \
+                 replica",
+                "请给所有服务器和哨兵都配置 `tls-port`、证书和 `tls-replication yes`，或者都不配置。\
+                 主节点也不例外，因为故障转移后它会变成从节点"
+            ),
+            Defect::CreationWithOneSidedTls { mismatch: TlsMismatch::NeedsTls, .. } => text!(
+                "pass `--tls` and the certificates to redis-cli",
+                "请给 redis-cli 加上 `--tls` 和证书"
+            ),
+            Defect::CreationWithOneSidedTls { .. } => text!(
+                "remove `--tls`, or give every node a `tls-port`",
+                "请去掉 `--tls`，或者给每个节点配置 `tls-port`"
+            ),
+            Defect::MixedBus { .. } | Defect::BusWithoutPort { .. } => text!(
+                "give every node a `tls-port`, certificates, `tls-cluster yes` and \
+                 `tls-replication yes`, or none of them",
+                "请给所有节点都配置 `tls-port`、证书、`tls-cluster yes` 和 `tls-replication yes`，\
+                 或者都不配置"
+            ),
         }
+    }
+}
+
+fn mismatch_reason(from: &str, to: &str, mismatch: TlsMismatch) -> Bilingual {
+    match mismatch {
+        TlsMismatch::NeedsTls => text!(
+            "{to} accepts only TLS, and {from} connects without it",
+            "{to} 只接受 TLS 连接，而 {from} 没有使用 TLS"
+        ),
+        TlsMismatch::LacksTls => text!(
+            "{from} connects with TLS, and {to} has no `tls-port`",
+            "{from} 使用 TLS 连接，而 {to} 没有 `tls-port`"
+        ),
+        TlsMismatch::OtherPort { uses_tls: true, .. } => text!(
+            "{from} connects with TLS to the plain port of {to}",
+            "{from} 用 TLS 连接 {to} 的明文端口"
+        ),
+        TlsMismatch::OtherPort { uses_tls: false, .. } => text!(
+            "{from} connects without TLS to the TLS port of {to}",
+            "{from} 用明文连接 {to} 的 TLS 端口"
+        ),
     }
 }

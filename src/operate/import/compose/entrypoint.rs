@@ -54,6 +54,9 @@ impl Container<'_> {
             ImageKind::ClientLibsTest => self.start_client_libs_test(options),
             ImageKind::Other => self.start_unknown_image(options),
         }
+        if !self.image.ends_with_its_server() {
+            self.keep_running();
+        }
     }
 
     /// Assumes that the image starts a server if both its name and its options suggest one.
@@ -77,6 +80,7 @@ impl Container<'_> {
             ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--appendonly", "yes"];
         let first = self.number("INITIAL_PORT", 7000);
         let nodes = self.start_many(first, nodes, &owned(&options));
+        self.supervise(0);
         self.creations.push(Creation::by_image(nodes, Some(replicas)));
     }
 
@@ -112,9 +116,9 @@ impl Container<'_> {
 }
 
 impl Creation {
-    /// An image that creates its own cluster knows the password.
+    /// An image that creates its own cluster knows the password, and whether to use TLS.
     pub fn by_image(nodes: Vec<ComposeAddress>, replicas: Option<usize>) -> Creation {
-        Creation { nodes, replicas, password: Some(UNKNOWN.into()) }
+        Creation { nodes, replicas, password: Some(UNKNOWN.into()), uses_tls: None }
     }
 }
 

@@ -9,6 +9,7 @@ use super::network::{Caller, Route};
 use super::placeholders::is_unknown;
 use super::process::{AddressMatch, ServerCopy, Upstream};
 use super::server::{ComposeAddress, Creation, ServerConfig, is_loopback};
+use super::tls;
 use crate::support::report::counted;
 use engine::base::tr;
 use engine::params::Config;
@@ -119,6 +120,7 @@ impl<'a> Finder<'a> {
                 defects
                     .push(Defect::CreationWithoutPassword { creator: creator(), to: to.clone() });
             }
+            defects.extend(tls::of_creation(caller.host, creation, address, node));
             // The nodes meet at the addresses that redis-cli has.
             let is_apart = node.namespace() != cluster.nodes[0].namespace();
             match caller.route(address, node, self.containers) {
@@ -216,9 +218,12 @@ impl<'a> Finder<'a> {
                     process.upstream =
                         Upstream::OwnLoopback { port: port.unwrap_or(Config::default().port) };
                 }
-                Route::Open if top.is_some() => {}
                 Route::Open => {
-                    deployment.remarks.assume(guess(&process, address.as_ref(), &target.host))
+                    if top.is_none() {
+                        deployment.remarks.assume(guess(&process, address.as_ref(), &target.host));
+                    }
+                    let judge = |at| tls::of_reference(&process, at, target, self.containers);
+                    deployment.defects.extend(address.as_ref().and_then(judge));
                 }
             }
             deployment.leaves_loopback |= address.as_ref().is_some_and(leaves_loopback);

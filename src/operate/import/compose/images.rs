@@ -103,6 +103,12 @@ impl Image {
         self.kind == ImageKind::BitnamiSentinel
     }
 
+    /// Returns whether its server is known to be the first process of the container.
+    pub fn ends_with_its_server(&self) -> bool {
+        use ImageKind::{BitnamiSentinel, BitnamiServer, Server};
+        matches!(self.kind, Server | BitnamiServer | BitnamiSentinel)
+    }
+
     pub fn is_bitnami(&self) -> bool {
         use ImageKind::{BitnamiCluster, BitnamiSentinel, BitnamiServer};
         matches!(self.kind, BitnamiServer | BitnamiSentinel | BitnamiCluster)

@@ -4,8 +4,9 @@
 //! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
 //! works out which servers it would start, from its Dockerfile, its image (`entrypoint`) and its
 //! scripts (`shell`). `startup` checks that they would start. `finder` finds out which servers
-//! form a `deployment`. `network` and `storage` find the `defects` that no scenario can have, and
-//! `translate` makes the draft, with every other mistake in it. Start with [`read`].
+//! form a `deployment`. `network`, `tls` and `storage` find the `defects` that no scenario can
+//! have, and `translate` makes the draft, with every other mistake and the `restart` policies in
+//! it. Start with [`read`].
 
 mod addressing;
 mod bitnami;
@@ -22,26 +23,29 @@ mod placeholders;
 mod process;
 mod reasons;
 mod reference;
+mod restart;
 mod server;
 mod service;
 mod settings;
 mod shell;
 mod startup;
 mod storage;
+mod tls;
 mod translate;
 mod variables;
 mod yaml;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use self::placeholders::is_unknown;
+use self::placeholders::{is_unknown, unset_names, without_unset};
 use self::translate::unusable_value_note;
 use self::variables::Variables;
 use self::yaml::Yaml;
 use crate::scenario::draft::{Draft, Remarks};
 use crate::support::files::{self, lookalike, size};
+use crate::support::report::{abbreviated_names, sentence};
 use engine::base::{Bilingual, Error, error, tr};
 use engine::redis::rules::Version;
 use engine::redis_output::paste::clean_verbatim;
@@ -87,6 +91,8 @@ pub(crate) fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
         variables: Variables::default(),
         budget: ExpansionBudget(Cell::new(MAX_EXPANDED_BYTES as usize)),
         unreadable: RefCell::default(),
+        has_dot_env: false,
+        blank_variables: RefCell::default(),
     };
     let result = project.translate(input);
     if project.budget.is_spent() {
@@ -97,9 +103,13 @@ pub(crate) fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
             "{name} 中的别名、变量和脚本展开后超过了 {most}"
         ));
     }
-    result.map_err(|error| match lookalike::first(input.text) {
-        Some(lookalike) => error.with_help(Bilingual::new(|| lookalike.fix())),
-        None => error,
+    let blank = project.blank_variables_note().is_some();
+    let help = blank.then(|| Bilingual::new(|| project.blank_variables_note().unwrap_or_default()));
+    result.map_err(|error| error.with_optional_help(help)).map_err(|error| {
+        match lookalike::first(input.text) {
+            Some(lookalike) => error.with_help(Bilingual::new(|| lookalike.fix())),
+            None => error,
+        }
     })
 }
 
@@ -110,6 +120,10 @@ struct Project {
     budget: ExpansionBudget,
     /// The remarks about values that cannot be read.
     unreadable: RefCell<Remarks>,
+    /// Without `.env`, a variable that is not set is unknown, because that file is often private.
+    has_dot_env: bool,
+    /// The references to variables that are empty, because `.env` lacks them.
+    blank_variables: RefCell<BTreeSet<String>>,
 }
 
 impl Project {
@@ -120,6 +134,7 @@ impl Project {
         if let Some(text) = self.read(&dot_env)? {
             variables.add_file(&text, &self.budget);
             variables.extend(input.environment.clone());
+            self.has_dot_env = true;
         } else if dot_env.is_file() {
             remarks
                 .warn(tr!("`.env` cannot be read, so it is ignored.", "无法读取 `.env`，已忽略。"));
@@ -133,6 +148,9 @@ impl Project {
             return Err(error);
         }
         remarks.append(self.unreadable.take());
+        if let Some(note) = self.blank_variables_note() {
+            remarks.assume(sentence(&note));
+        }
         let refusals = startup::check(&containers, &mut remarks);
         let chosen = deployment::choose(&containers, input, &mut remarks);
         let deployment = chosen.map_err(|error| match remarks.warnings().first() {
@@ -144,7 +162,9 @@ impl Project {
         let found = [
             deployment.defects.clone(),
             network::defects(&deployment),
+            tls::defects(&deployment),
             storage::defects(&deployment),
+            restart::defects(&deployment),
         ];
         Error::check_all(refusals.map(|it| it.error).chain(defects::errors(&found.concat())))?;
         Ok(translate::draft(&deployment, input.version, remarks))
@@ -199,11 +219,40 @@ impl Project {
             return Err(error!("{name} is larger than {most}", "{name} 超过了 {most}"));
         }
         self.warn_of_lookalike(name, text);
-        let interpolate = |value: &str| self.variables.interpolate(value, &self.budget);
+        let interpolate = |value: &str| self.interpolate(value);
         let parse =
             |text: &str| yaml::parse(name, &lookalike::plain(text), &self.budget, &interpolate);
         // Valid YAML is left alone, because its scripts may look like the prompts of a paste.
         parse(text).or_else(|error| parse(&clean_verbatim(text).text).map_err(|_| error))
+    }
+
+    fn interpolate(&self, value: &str) -> String {
+        let text = self.variables.interpolate(value, &self.budget);
+        if !self.has_dot_env {
+            return text;
+        }
+        for name in unset_names(&text) {
+            // Without braces, it may be the rest of a password that has a dollar sign.
+            let has_braces = value.contains(&format!("${{{name}"));
+            let reference = if has_braces { format!("`${{{name}}}`") } else { "`$...`".into() };
+            self.blank_variables.borrow_mut().insert(reference);
+            if !self.budget.spend(value.len()) {
+                break;
+            }
+        }
+        without_unset(&text)
+    }
+
+    fn blank_variables_note(&self) -> Option<String> {
+        let references = Vec::from_iter(self.blank_variables.borrow().iter().cloned());
+        let names = abbreviated_names(&references);
+        (!references.is_empty()).then(|| {
+            tr!(
+                "Docker uses an empty value for {names}, which neither `.env` nor the environment \
+                 sets",
+                "`.env` 和环境变量中都没有 {names}，Docker 会使用空值"
+            )
+        })
     }
 
     /// Returns the text of a file, unless it is missing or too large. Lookalikes become ASCII,

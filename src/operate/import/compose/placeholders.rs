@@ -42,6 +42,19 @@ pub(super) fn without_unset(text: &str) -> String {
     out
 }
 
+/// Returns the names of the variables in a text that are not set.
+pub(super) fn unset_names(text: &str) -> impl Iterator<Item = &str> {
+    parts(text).filter_map(|part| match part {
+        ValuePart::UnsetVariable(name) => Some(name),
+        ValuePart::Literal(_) | ValuePart::ProgramOutput => None,
+    })
+}
+
+/// Returns whether any part of the text is the output of a program.
+pub(super) fn has_program_output(text: &str) -> bool {
+    is_unknown(&without_unset(text))
+}
+
 /// Writes placeholders as `${NAME}` and `$(...)`.
 pub(super) fn shown(text: &str) -> String {
     let mut out = String::new();

@@ -115,8 +115,7 @@ impl ServerCopy<'_> {
 
     /// Returns its port, if it is known to have no other one for TLS.
     pub fn plain_port(&self) -> Option<u16> {
-        let has_tls = self.server.value("tls-port").is_some()
-            || self.container.setting(&["TLS_ENABLED", "SENTINEL_TLS_ENABLED"]).is_some();
+        let has_tls = self.server.word("tls-port").is_some_and(|port| port != "0");
         if has_tls || !self.is_certain() { None } else { self.port }
     }
 

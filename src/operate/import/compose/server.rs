@@ -4,7 +4,7 @@ use super::container::Container;
 use super::entrypoint::owned;
 use super::placeholders::{is_empty, is_unknown, shown};
 use super::{ExpansionBudget, MAX_DEPTH};
-use engine::base::tr;
+use engine::base::{Dur, tr};
 use engine::params::{Config, SENTINEL_PORT, directive};
 use engine::redis::access::USER;
 use engine::resp::{quote_if_needed, split_args};
@@ -51,6 +51,10 @@ pub(super) struct ServerConfig {
     pub has_unknown_users: bool,
     /// Whether one of its configuration files is missing.
     pub is_incomplete: bool,
+    /// The time from the start of its container to its own.
+    pub starts_after: Dur,
+    /// Whether supervisord restarts it.
+    pub is_supervised: bool,
 }
 
 /// A host with a port. Either may be unknown.
@@ -68,6 +72,8 @@ pub(super) struct Creation {
     pub replicas: Option<usize>,
     /// The default user's password, if redis-cli has one. It may be unknown.
     pub password: Option<String>,
+    /// `None` if it is not known.
+    pub uses_tls: Option<bool>,
 }
 
 pub(super) fn is_loopback(host: &str) -> bool {
@@ -108,6 +114,8 @@ impl ServerConfig {
             refusals: Vec::new(),
             has_unknown_users: true,
             is_incomplete: true,
+            starts_after: Dur::ZERO,
+            is_supervised: false,
         }
     }
 
@@ -163,13 +171,28 @@ impl ServerConfig {
         match self.value("port") {
             Some(words) => match words.first()?.parse::<u16>().ok()? {
                 // Port 0 turns plain connections off.
-                0 => self.value("tls-port")?.first()?.parse().ok(),
+                0 => self.tls_port(),
                 port => Some(port),
             },
             None if self.is_incomplete => None,
             None if self.is_sentinel => Some(SENTINEL_PORT),
             None => Some(Config::default().port),
         }
+    }
+
+    pub fn tls_port(&self) -> Option<u16> {
+        self.word("tls-port")?.parse().ok().filter(|&port| port != 0)
+    }
+
+    /// Returns whether its TLS port is also its plain one.
+    pub fn has_port_conflict(&self) -> bool {
+        self.tls_port().is_some()
+            && self.word("port") != Some("0")
+            && self.port() == self.tls_port()
+    }
+
+    pub fn is_daemon(&self) -> bool {
+        self.is_on("daemonize")
     }
 
     pub fn is_cluster_node(&self) -> bool {
@@ -212,6 +235,7 @@ impl Container<'_> {
         server.is_sentinel = options.iter().any(|line| line.name == "sentinel");
         server.file = file.map(|path| self.absolute(path));
         server.start_dir = self.dir.clone();
+        server.starts_after = self.slept;
         // The other images are built with protected mode off, and sentinels turn it off.
         if self.image.is_bitnami() && !server.is_sentinel {
             server.lines.push(ConfigLine::new("protected-mode", "yes"));
@@ -226,6 +250,7 @@ impl Container<'_> {
         self.add_lines(&mut server, options);
         self.add_acl_file(&mut server);
         self.project.budget.spend(server.cost());
+        self.exits_after_daemon = server.is_daemon();
         if server.port().is_none_or(|port| self.ports.insert(port)) {
             self.servers.push(server);
         }

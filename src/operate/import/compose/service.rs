@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::placeholders::shown;
+use super::restart::RestartPolicy;
 use super::yaml::Yaml;
 use super::{MAX_DEPTH, Project};
 use crate::scenario::{MAX_NODES, draft::Remarks};
@@ -31,6 +32,8 @@ pub(super) struct ComposeService {
     /// The paths in the container, each with what is there.
     pub mounts: Vec<(String, MountSource)>,
     pub volumes: Vec<Volume>,
+    /// The folders that are kept in memory, and so are empty after a restart.
+    pub tmpfs: Vec<String>,
     /// The host names and addresses by which other containers reach it.
     pub addresses: Vec<String>,
     /// Those of `addresses` that exist in only one network.
@@ -44,7 +47,7 @@ pub(super) struct ComposeService {
     /// The number of containers, if it is given.
     pub copies: Option<usize>,
     pub has_profile: bool,
-    pub restarts: bool,
+    pub restart: RestartPolicy,
 }
 
 impl ComposeService {
@@ -308,13 +311,17 @@ impl ServiceReader<'_> {
             }
         }
         service.has_profile |= own.get("profiles").texts().next().is_some();
-        if let Some(policy) = own.get("restart").text() {
-            service.restarts = !matches!(policy, "no" | "false");
-        }
+        service.restart.read(self.project, &service.name, own, self.file);
     }
 
     fn volumes(&self, service: &mut ComposeService, own: &Yaml) {
+        for entry in own.get("tmpfs").texts() {
+            service.tmpfs.extend(entry.split(':').next().map(String::from));
+        }
         for volume in own.get("volumes").items() {
+            if volume.get("type").text() == Some("tmpfs") {
+                service.tmpfs.extend(volume.get("target").text().map(String::from));
+            }
             let mut parts = volume.text().unwrap_or_default().split(':').map(str::trim);
             let source = volume.get("source").text().or(parts.next());
             let target = volume.get("target").text().or(parts.next());

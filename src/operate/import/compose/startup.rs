@@ -23,6 +23,12 @@ enum StartCertainty {
     MayFail,
 }
 
+impl StartCertainty {
+    fn of(is_guess: bool) -> StartCertainty {
+        if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails }
+    }
+}
+
 /// A reason for which a server would not start.
 struct Failure {
     reason: String,
@@ -56,9 +62,14 @@ pub(super) fn check<'a>(containers: &[Container<'a>], remarks: &mut Remarks) -> 
                 parse_errors(container, server).into_iter().chain(failures(container, server))
             {
                 let is_guess = is_guess || failure.is_unknown_name && may_know_more;
-                let certainty =
-                    if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
+                let certainty = StartCertainty::of(is_guess);
                 found.entry((certainty, failure.reason)).or_default().push(&container.service.name);
+            }
+            if server.is_daemon() && container.exits_after_daemon {
+                // The entry point of an unknown image may keep the container running.
+                let is_guess = !image.is_known() && container.entrypoint.is_empty();
+                let key = (StartCertainty::of(is_guess), daemon_reason());
+                found.entry(key).or_default().push(&container.service.name);
             }
         }
     }
@@ -81,6 +92,14 @@ pub(super) fn check<'a>(containers: &[Container<'a>], remarks: &mut Remarks) -> 
     refusals
 }
 
+fn daemon_reason() -> String {
+    tr!(
+        "With `daemonize yes`, the container's first process exits, and Docker stops the \
+         container. Set `daemonize no`.",
+        "设置了 `daemonize yes` 后，容器的主进程会退出，Docker 随即停止容器。请改为 `daemonize no`。"
+    )
+}
+
 /// Returns the reasons for which a server would not start, although its configuration may parse.
 fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<Failure> {
     let mut failures = Vec::from_iter(server.refusals.iter().cloned().map(Failure::certain));
@@ -101,6 +120,12 @@ fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<Failure> {
             let is_unknown_name = message.contains("command");
             failures.push(Failure { reason: reported_by("Redis", &message), is_unknown_name });
         }
+    }
+    if let Some(port) = server.tls_port().filter(|_| server.has_port_conflict()) {
+        failures.push(Failure::certain(tr!(
+            "`port` and `tls-port` are both {port}. Set `port 0` to accept only TLS.",
+            "`port` 和 `tls-port` 都是 {port}。如果只接受 TLS 连接，请设置 `port 0`。"
+        )));
     }
     let needs_file = server.is_sentinel && !container.image.writes_sentinel_conf();
     if needs_file && server.file.is_none() {

@@ -1,4 +1,4 @@
-//! Finds the files that servers cannot write, or would overwrite for each other.
+//! Finds the files that servers cannot write, would overwrite for each other, or lose.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -46,6 +46,31 @@ pub(super) fn defects(deployment: &ComposeDeployment<'_>) -> Vec<Defect> {
         }
     }
     defects
+}
+
+/// Returns whether a server starts without its dump and its append-only file after a restart.
+pub(super) fn loses_data(process: &ServerCopy<'_>) -> bool {
+    loses(process, FileRole::Dump)
+}
+
+pub(super) fn loses_nodes_conf(process: &ServerCopy<'_>) -> bool {
+    process.server.is_cluster_node() && loses(process, FileRole::State)
+}
+
+/// A tmpfs does not survive a restart, and Swarm replaces a container instead of restarting it.
+fn loses(process: &ServerCopy<'_>, role: FileRole) -> bool {
+    let service = process.container.service;
+    let Some((_, path)) = written_files(process).into_iter().find(|(own, _)| *own == role) else {
+        return false;
+    };
+    if !process.is_certain() || is_unknown(&path.to_string_lossy()) {
+        return false;
+    }
+    let mut in_memory = service.tmpfs.iter().filter(|folder| path.starts_with(folder));
+    match volume_of(process, &path) {
+        Some((volume, _)) => in_memory.any(|folder| folder.len() > volume.target.len()),
+        None => in_memory.next().is_some() || service.restart.is_for_swarm(),
+    }
 }
 
 /// Returns the paths in its container that a process writes to, as far as they are known.

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::addressing::Addressing;
-use super::credentials::{Credentials, REQUIREPASS};
+use super::credentials::{Credentials, REQUIREPASS, has_users};
 use super::deployment::ComposeDeployment;
 use super::images::ImageVersion;
 use super::placeholders::{is_unknown, shown};
 use super::process::{ServerCopy, Upstream};
 use super::reasons::missing_files;
 use super::server::{ServerConfig, is_loopback};
+use super::{restart, storage};
 use crate::scenario::draft::{
     Directives, Draft, DraftNode, OwnSentinel, Remarks, Sentinels, Settings,
 };
@@ -34,7 +35,8 @@ struct Translator<'a> {
     credentials: Credentials,
     addressing: Addressing<'a>,
     /// Passwords only mean something beside those of the other side, so they are translated for
-    /// all servers or for none, and likewise for the sentinels.
+    /// all servers or for none, and likewise for the sentinels. A server that could not be read
+    /// gets passwords that fit, unless it would need users too.
     knows_servers: bool,
     knows_sentinels: bool,
     remarks: Remarks,
@@ -49,19 +51,20 @@ pub(super) fn draft<'a>(
     let mut remarks = deployment.remarks.clone();
     note_unread_parts(deployment, &mut remarks);
     remarks.append(of_file);
+    let has_read_servers = deployment.nodes.iter().all(ServerCopy::has_known_logins);
     let mut translator = Translator {
         deployment,
         wanted,
         credentials: Credentials::of(deployment, &mut remarks),
         addressing: Addressing::of(deployment),
-        knows_servers: deployment.nodes.iter().all(ServerCopy::has_known_logins),
+        knows_servers: has_read_servers || !has_users(deployment),
         knows_sentinels: deployment.sentinels.iter().all(|(it, _)| it.has_known_logins()),
         remarks,
     };
     let nodes = translator.nodes();
     let sentinels = translator.sentinels(nodes[0].config.get(REQUIREPASS));
-    let Translator { addressing, mut remarks, knows_servers, knows_sentinels, .. } = translator;
-    if !knows_servers || !knows_sentinels {
+    let Translator { addressing, mut remarks, knows_sentinels, .. } = translator;
+    if !has_read_servers || !knows_sentinels {
         remarks.assume(tr!(
             "Passwords and users fit together where the configuration could not be read in full.",
             "在未能完整读取配置的地方，假定密码和用户都是匹配的。"
@@ -72,6 +75,7 @@ pub(super) fn draft<'a>(
     let mut draft = Draft::of_nodes(nodes, deployment.masters.is_some());
     draft.sentinels = sentinels;
     draft.ips = addressing.ips;
+    draft.restarts = restart::groups(deployment, &mut remarks);
     draft.remarks = remarks;
     draft.warn_about_min_replicas();
     draft.warn_about_versions();
@@ -83,9 +87,22 @@ impl<'a> Translator<'a> {
         let masters = self.deployment.masters.unwrap_or(1);
         let mut without_effect = BTreeSet::new();
         let mut nodes = Vec::new();
+        let has_unread = !self.deployment.nodes.iter().all(ServerCopy::has_known_logins);
+        let fitting = (has_unread && self.knows_servers)
+            .then(|| self.credentials.fitting_logins(self.deployment));
         for (i, process) in self.deployment.nodes.iter().enumerate() {
             let mut config = directives(process.server, &mut without_effect, &mut self.remarks);
-            config.extend(self.access(process, self.knows_servers));
+            if storage::loses_data(process) {
+                turn_persistence_off(&mut config, &mut self.remarks);
+            }
+            if let Some(fitting) = &fitting
+                && !process.has_known_logins()
+            {
+                config.extend(fitting[i % masters].clone());
+            }
+            // A script that could not be followed may change the passwords.
+            let with_logins = self.knows_servers && !process.container.is_uncertain;
+            config.extend(self.access(process, with_logins));
             let master = (i >= masters).then_some(i % masters);
             let version = self.version(process);
             nodes.push(DraftNode { host: process.host.clone(), master, version, config });
@@ -205,14 +222,6 @@ fn note_unread_parts(deployment: &ComposeDeployment<'_>, remarks: &mut Remarks) 
 }
 
 fn note_simplifications(deployment: &ComposeDeployment<'_>, remarks: &mut Remarks) {
-    let first = &deployment.nodes[0];
-    if first.container.service.restarts {
-        let host = &first.host;
-        remarks.leave_out(tr!(
-            "Docker restarts {host} after a crash. In the scenario, it stays down.",
-            "{host} 崩溃后 Docker 会重启它，而在场景中它不会恢复。"
-        ));
-    }
     for process in deployment.processes() {
         let announced = deployment.announcement(process).and_then(|it| it.host);
         let own = &process.container.service.addresses;
@@ -261,6 +270,16 @@ fn directives(
     }
     without_effect.append(&mut settings.without_effect);
     settings.directives()
+}
+
+fn turn_persistence_off(config: &mut Directives, remarks: &mut Remarks) {
+    config.remove("appendonly");
+    config.insert("save".into(), String::new());
+    remarks.assume(tr!(
+        "Persistence is off on servers that lose their files in a restart, because these are in a \
+         tmpfs, or in a Swarm container without a volume.",
+        "有些服务器的文件位于 tmpfs 或没有挂载卷的 Swarm 容器中，重启就会丢失，因此视为未开启持久化。"
+    ));
 }
 
 /// Says why the value of a setting cannot be used.

@@ -4,8 +4,9 @@
 //! `syntax` splits a script into commands, this file follows its blocks, `words` replaces quotes
 //! and variables, and `programs` and `utilities` have the few programs that are understood. All
 //! others do nothing, and whether they succeed is unknown. If a condition is unknown, every branch
-//! is followed.
+//! is followed. `lifetime` decides whether the script ends.
 
+mod lifetime;
 mod programs;
 mod sed;
 mod syntax;
@@ -20,6 +21,7 @@ use super::MAX_DEPTH;
 use super::container::Container;
 use super::placeholders::{UNKNOWN, is_unknown, without_unset};
 use super::service::MountSource;
+use engine::base::Dur;
 use engine::resp::glob_match;
 
 /// Follows a program with its arguments.
@@ -36,6 +38,7 @@ pub(super) fn prepare(container: &mut Container<'_>, script: &str) {
     container.missing.truncate(missing);
     container.servers.clear();
     container.ports.clear();
+    container.slept = Dur::ZERO;
 }
 
 struct Shell<'c, 'a> {
@@ -48,6 +51,10 @@ struct Shell<'c, 'a> {
     is_in_doubt: bool,
     /// Whether another program has replaced the shell.
     has_ended: bool,
+    /// Whether the current command runs in the background.
+    is_in_job: bool,
+    /// Whether any command has been started in the background.
+    has_jobs: bool,
 }
 
 /// The standard output of a command, and whether it succeeds.
@@ -77,6 +84,8 @@ impl<'c, 'a> Shell<'c, 'a> {
             depth: 0,
             is_in_doubt: false,
             has_ended: false,
+            is_in_job: false,
+            has_jobs: false,
         }
     }
 
@@ -160,7 +169,11 @@ impl<'c, 'a> Shell<'c, 'a> {
             Some(InputRedirect::Document { text, is_literal: true }) => text.clone(),
             Some(InputRedirect::Document { text, .. }) => self.expand_document(text),
         };
+        self.has_jobs |= end.is_job;
+        let was_in_job = self.is_in_job;
+        self.is_in_job |= end.is_job;
         let mut outcome = self.block(block, &input);
+        self.is_in_job = was_in_job;
         if let Some(output) = &end.output {
             let path = self.expand_word(&output.path);
             let text = std::mem::take(&mut outcome.printed);
@@ -199,7 +212,9 @@ impl<'c, 'a> Shell<'c, 'a> {
             }
             (Some(Keyword::Case), [_case, word, _in]) => self.case(word, inside),
             (Some(Keyword::For | Keyword::While), _) => {
-                self.run_if(None, |shell| shell.sequence(inside))
+                let outcome = self.run_if(None, |shell| shell.sequence(inside));
+                self.container.keep_running();
+                outcome
             }
             (Some(Keyword::OpenBrace), _) => self.sequence(inside),
             (Some(Keyword::Function), [_, name]) => {

@@ -68,9 +68,13 @@ impl Shell<'_, '_> {
                 let outcome = self.program(arguments, input);
                 CommandResult { success: outcome.success.map(|success| !success), ..outcome }
             }
-            _ => self
-                .utility(&name, arguments, &operands, input)
-                .unwrap_or_else(|| self.other_program(program, arguments)),
+            _ => match self.utility(&name, arguments, &operands, input) {
+                Some(outcome) => {
+                    self.wait_for(&name, &operands, input);
+                    outcome
+                }
+                None => self.other_program(program, arguments),
+            },
         }
     }
 
@@ -86,12 +90,14 @@ impl Shell<'_, '_> {
                 Some(first) if !is_for_the_image(first) => return self.program(arguments, ""),
                 _ => self.container.start_image(arguments),
             }
+            return CommandResult::unknown();
         } else if let Some(end) = arguments.iter().position(|word| word == "--") {
             // A wrapper, such as one that waits for a port.
             return self.program(&arguments[end + 1..], "");
         } else if name.ends_with(".sh") {
             self.container.read_required(program);
         }
+        self.wait_for(name, &[], "");
         CommandResult::unknown()
     }
 
@@ -112,6 +118,10 @@ impl Shell<'_, '_> {
             [script] if has_script => self.run_in_subshell(&[], script),
             [script, _name, rest @ ..] if has_script => self.run_in_subshell(rest, script),
             [path, rest @ ..] => self.script_file(path, rest),
+            [] if input.is_empty() => {
+                self.container.keep_running();
+                CommandResult::printing("")
+            }
             [] => self.run_in_subshell(&[], input),
         }
     }
@@ -147,6 +157,7 @@ impl Shell<'_, '_> {
         if text.lines().any(|line| line.trim_start().starts_with("directory")) {
             self.container.dir = format!("/{UNKNOWN}");
         }
+        let first = self.container.servers.len();
         for line in text.lines() {
             if let Some((key, command)) = line.split_once('=')
                 && key.trim() == "command"
@@ -154,6 +165,10 @@ impl Shell<'_, '_> {
                 self.run_in_subshell(&[], command);
             }
         }
+        if !text.lines().any(|line| line.replace(' ', "").starts_with("autorestart=false")) {
+            self.container.supervise(first);
+        }
+        self.container.keep_running();
         CommandResult::printing("")
     }
 
@@ -187,6 +202,8 @@ impl Shell<'_, '_> {
                 "setuser",
             ];
             self.container.is_uncertain |= arguments.iter().any(|word| is_one_of(word, &changes));
+            // It may have been told to repeat its command, or to listen.
+            self.container.keep_running();
         }
         CommandResult::unknown()
     }
@@ -196,7 +213,8 @@ impl Shell<'_, '_> {
         let variables = &self.container.variables;
         let password = variables.get("REDISCLI_AUTH").or(variables.get("VALKEYCLI_AUTH"));
         let password = password.map(String::from);
-        let mut creation = Creation { nodes: Vec::new(), replicas: Some(0), password };
+        let uses_tls = Some(arguments.iter().any(|word| word == "--tls"));
+        let mut creation = Creation { nodes: Vec::new(), replicas: Some(0), password, uses_tls };
         let mut is_after_create = false;
         for (previous, word) in arguments.iter().zip(&arguments[1..]) {
             is_after_create |= previous == "create";
@@ -214,6 +232,15 @@ impl Shell<'_, '_> {
         let has_other_login = arguments.iter().any(|word| is_one_of(word, &["-u", "--user"]));
         if has_other_login || options.any(|word| is_unknown(word)) {
             creation.password = Some(UNKNOWN.into());
+        }
+        // An unknown word may be `--tls`, unless it is an address or a password.
+        let may_be_option = |(previous, word): (&String, &String)| {
+            is_unknown(word) && !word.contains(':') && !is_one_of(previous, &["-a", "--pass"])
+        };
+        let mut pairs = arguments.iter().zip(&arguments[1..]);
+        let has_url = arguments.iter().any(|word| word == "-u");
+        if is_unknown(&arguments[0]) || pairs.any(may_be_option) || has_url {
+            creation.uses_tls = None;
         }
         creation
     }

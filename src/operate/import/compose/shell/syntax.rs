@@ -17,6 +17,8 @@ pub(super) struct ShellCommand {
     pub words: Vec<String>,
     pub input: Option<InputRedirect>,
     pub output: Option<OutputRedirect>,
+    /// Whether `&` follows it.
+    pub is_job: bool,
 }
 
 /// How a command depends on the one before it.
@@ -163,7 +165,10 @@ impl<'a> Lexer<'a> {
         } else if self.take("2>") || self.take("&>") || self.take(">&") {
             self.rest = self.rest.trim_start_matches(['>', '&']);
             self.word();
-        } else if self.take(";") || self.take("&") {
+        } else if self.take(";") {
+            self.finish(Connector::None);
+        } else if self.take("&") {
+            self.current.is_job = !self.current.words.is_empty();
             self.finish(Connector::None);
         } else if self.take("()") {
             self.current.words.retain(|word| word != "function");

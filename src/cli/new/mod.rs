@@ -1,5 +1,7 @@
 //! `slotscope new`: writes a first scenario.
 
+mod file_name;
+
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -135,6 +137,9 @@ pub(super) fn run(args: &NewArgs) -> ExitCode {
 }
 
 fn write(args: &NewArgs) -> Result<(), Error> {
+    if let Some(path) = &args.out {
+        file_name::check(path)?;
+    }
     let mut draft = draft(args)?;
     let obstacle = simulated_obstacle(&draft);
     draft.expects_failover = args.from.is_some() && obstacle.is_some();
@@ -318,10 +323,17 @@ fn report(draft: &Draft, warnings: Vec<String>, name: &str) -> Report {
         Tone::Good,
         tr!("Wrote {name}: {summary} ({version}).", "已写入 {name}：{summary}（{version}）。"),
     );
-    report.text(tr!(
-        "In this scenario, a client writes and the master n1 is killed.",
-        "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
-    ));
+    report.text(match draft.restart_delay().map(Dur::readable) {
+        Some(delay) => tr!(
+            "In this scenario, a client writes, and the master n1 is killed and restarted {delay} \
+             later.",
+            "在这个场景中，一个客户端持续写入，主节点 n1 被杀死，{delay} 后重启。"
+        ),
+        None => tr!(
+            "In this scenario, a client writes and the master n1 is killed.",
+            "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
+        ),
+    });
     for warning in warnings {
         report.warning(warning);
     }
