@@ -23,7 +23,7 @@ use super::{
 use crate::scenario::faults::FAULT;
 use crate::scenario::vary::effect::{self, Servers, Variant};
 use crate::scenario::vary::{Setting, run_length, vary};
-use crate::scenario::{Directives, Named, Scenario, Secrets, Source, has_key, named};
+use crate::scenario::{Directives, Named, Scenario, Secrets, Source, has_steps, named};
 use engine::base::{Dur, Error, Lang, error, text, tr};
 use engine::check::recovery::RunLength;
 use engine::check::{Onlooker, Outcome};
@@ -266,7 +266,7 @@ impl Experiment {
     /// Returns the sweep of the standard faults that suit all points. `None` unless the experiment
     /// compares several deployments without steps.
     pub(crate) fn sweep_of_faults(&self) -> Option<Sweep> {
-        let has_steps = self.sources.iter().any(|source| has_key(&source.text, "step"));
+        let has_steps = self.sources.iter().any(|source| has_steps(&source.text));
         let has_fault = self.grid.settings(0).iter().any(|setting| setting.key == FAULT);
         if self.sources.len() < 2 || has_steps || has_fault {
             return None;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{experiment::Identity, range, report::rows::TrialRow};
 use crate::scenario::vary::Setting;
-use crate::scenario::{faults::FAULT, has_key};
+use crate::scenario::{faults::FAULT, has_steps};
 use crate::support::report::grouped;
 use engine::base::{Error, Localized, error, localized, text};
 use engine::rerun::drills::{NO_FAULT, StandardFault};
@@ -87,7 +87,7 @@ impl Grid {
     /// this scenario.
     pub(crate) fn title_of_faults(&self, scenario: &str) -> Option<Localized> {
         let is_swept = self.identity.sweeps.iter().any(|sweep| sweep.key == FAULT);
-        (is_swept && has_key(scenario, "step")).then_some(localized("Standard faults", "标准故障"))
+        (is_swept && has_steps(scenario)).then_some(localized("Standard faults", "标准故障"))
     }
 
     /// Returns the faults of a review, in which the other sweeps are compared under each of them.

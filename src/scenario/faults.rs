@@ -61,7 +61,7 @@ fn kills_without_end(fault: &StandardFault) -> bool {
 
 /// Returns the steps that start nodes after any process has been killed. They describe the
 /// deployment, and not one of its faults.
-fn restart_policy(file: &Table) -> Vec<Table> {
+pub(super) fn restart_policy(file: &Table) -> Vec<Table> {
     let mut policy = Vec::new();
     for step in file.get("step").and_then(Value::as_array).into_iter().flatten() {
         let (Some(after), Some(action)) = (step.get("after"), step.get("do")) else { continue };

@@ -211,8 +211,19 @@ pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnos
 
 /// Returns whether the text of a scenario has a key at its top level.
 pub(crate) fn has_key(text: &str, key: &str) -> bool {
+    tables_of(text).contains_key(key)
+}
+
+/// Returns whether the text of a scenario has steps other than a restart policy.
+pub(crate) fn has_steps(text: &str) -> bool {
+    let file = tables_of(text);
+    let steps = file.get("step").and_then(toml::Value::as_array).map_or(0, Vec::len);
+    steps > faults::restart_policy(&file).len()
+}
+
+fn tables_of(text: &str) -> toml::Table {
     let (text, _) = read::without_paste(text.into());
-    text.parse().is_ok_and(|file: toml::Table| file.contains_key(key))
+    text.parse().unwrap_or_default()
 }
 
 #[cfg(test)]

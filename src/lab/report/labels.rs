@@ -7,7 +7,7 @@ use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::scenario::vary::Setting;
-use crate::scenario::{faults::FAULT, has_key};
+use crate::scenario::{faults::FAULT, has_steps};
 use crate::support::report::counted;
 use crate::support::report::wrap::{shorten, width};
 use engine::base::{Lang, tr};
@@ -183,7 +183,7 @@ impl ScenarioTexts {
             let has_fault = settings.iter().any(|setting| setting.key == FAULT);
             // The machine that merges folders may lack the scenario's configuration files.
             let Ok(scenario) = load(&source, &settings) else {
-                lacks_faults |= !has_fault && !has_key(&source.text, "step");
+                lacks_faults |= !has_fault && !has_steps(&source.text);
                 continue;
             };
             let mut actions = scenario.plan.steps.iter().map(|step| &step.action);

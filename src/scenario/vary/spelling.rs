@@ -90,6 +90,10 @@ pub(super) fn correction(setting: &Setting, works: &dyn Fn(&[Setting]) -> bool) 
                 .with_help(text!("write a list: `--set {option}`", "请写成列表：`--set {option}`")),
         );
     }
+    // A comma may also be part of a number, as in `1,5ms` and `5,000`.
+    if is_list && !parts.iter().all(|part| *part != "000" && works_as(part.to_string())) {
+        return None;
+    }
     let values = parts.join(",");
     Some(error.with_help(text!(
         "--set takes one. To compare them, give `slotscope lab` the option `--sweep {key}={values}`",

@@ -116,6 +116,24 @@ fn the_standard_kill_keeps_the_policy_and_other_faults_do_without_it() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
+fn a_review_of_two_files_that_differ_only_in_their_policy_shows_the_wipe() {
+    let dir = tempfile::tempdir().expect("a folder");
+    for (name, compose) in [("never.toml", &*with_keys("restart: no")), ("always.toml", ALWAYS)] {
+        let mut file: toml::Table = from(compose).out.parse().expect("a scenario");
+        file["step"].as_array_mut().expect("steps").retain(|step| step.get("at").is_none());
+        fs::write(dir.path().join(name), file.to_string()).expect("written");
+    }
+    let review = run_in(dir.path(), "lab never.toml always.toml --trials 1 --format rows");
+    let wipes = |scenario: &str| {
+        let mut rows = review.out.lines().flat_map(serde_json::from_str::<serde_json::Value>);
+        let row = rows.find(|row| row["scenario"] == scenario && row["fault"] == "kill");
+        row.unwrap_or_else(|| panic!("no kill: {}", review.text()))["n_writes_lost"] != 0
+    };
+    assert_eq!((wipes("never"), wipes("always")), (false, true));
+}
+
+#[test]
 fn a_restart_does_not_hide_that_the_master_cannot_be_replaced() {
     let compose = ALWAYS.replace("--save \"\"", "--appendonly yes").replace("6379 2", "6379 4");
     let run = answer(&compose, "run s.toml");
