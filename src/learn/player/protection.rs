@@ -7,8 +7,9 @@ use super::{MAX_RERUN_NODES, accounts::Accounts};
 use crate::analysis::explain::prospect::{Prospect, ProspectSearch};
 use engine::base::{Dur, SimTime};
 use engine::check::recovery::time_limit;
-use engine::rerun::readiness::masters;
+use engine::rerun::readiness::{Readiness, masters};
 use engine::trace::Level;
+use engine::world::World;
 use engine::world::time_travel::{Replay, Timeline};
 
 /// Time alone can make a replica unfit, so a run is judged this often for a while after a step.
@@ -26,6 +27,17 @@ pub(crate) struct Protection {
 struct Judgement {
     at: SimTime,
     prospects: Vec<Prospect>,
+}
+
+impl Judgement {
+    /// Returns the prospects that still hold in a later world. Time alone gives no master a
+    /// successor, and the drill that finds none is by far the longest.
+    fn lasting_prospects(&self, w: &World) -> Vec<Prospect> {
+        let mut prospects = self.prospects.clone();
+        let has_changed = last_change_after(w, self.at).is_some();
+        prospects.retain(|it| it.readiness == Readiness::NoRecovery && !has_changed);
+        prospects
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -66,11 +78,14 @@ impl Accounts {
                 let next = if replay.approach(events) {
                     let world = replay.into_world();
                     let (service, _) = availability.read(&world);
-                    Work::Drills(Box::new(ProspectSearch::new(
-                        world,
-                        &masters(&service),
-                        availability,
-                    )))
+                    let known = protection.known.as_ref().filter(|known| known.at <= at);
+                    let lasting =
+                        known.map_or(Vec::new(), |it| it.lasting_prospects(timeline.world()));
+                    let mut open = masters(&service);
+                    open.retain(|&master| lasting.iter().all(|it| it.master != master));
+                    let mut drills = ProspectSearch::new(world, &open, availability);
+                    drills.prospects = lasting;
+                    Work::Drills(Box::new(drills))
                 } else {
                     Work::Approach(replay)
                 };
@@ -79,6 +94,7 @@ impl Accounts {
             Work::Drills(mut drills) => {
                 drills.advance(events);
                 if drills.is_done() {
+                    drills.prospects.sort_by_key(|prospect| prospect.master);
                     protection.known = Some(Judgement { at, prospects: drills.prospects });
                 } else {
                     protection.work = Some((at, Work::Drills(drills)));
@@ -105,8 +121,11 @@ impl Accounts {
             None => formed,
         };
         let since = periodic.max(SimTime(w.now().0.saturating_sub(PERIOD.0)));
-        let mut recent = w.trace.events.iter().rev().take_while(|event| event.at > since);
-        let change = recent.find(|event| event.fact.level() <= Level::Notice);
-        Some(change.map_or(periodic, |event| event.at))
+        Some(last_change_after(w, since).unwrap_or(periodic))
     }
+}
+
+fn last_change_after(w: &World, since: SimTime) -> Option<SimTime> {
+    let mut recent = w.trace.events.iter().rev().take_while(|event| event.at > since);
+    recent.find(|event| event.fact.level() <= Level::Notice).map(|event| event.at)
 }
