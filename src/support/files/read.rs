@@ -9,7 +9,7 @@ use encoding_rs::{Encoding, UTF_8};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use super::too_large;
-use engine::base::{Bilingual, Error, error};
+use engine::base::{Bilingual, Error, Lang, error};
 
 /// Decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +102,9 @@ pub(super) fn guess_encoding(bytes: &[u8]) -> &'static Encoding {
     }
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(bytes, true);
-    detector.guess(None, Utf8Detection::Allow)
+    // A few characters fit many encodings. The detector takes its hint as a country's domain.
+    let domain = (Lang::current() == Lang::Zh).then_some(&b"cn"[..]);
+    detector.guess(domain, Utf8Detection::Allow)
 }
 
 /// Removes a byte order mark, and converts the stream to UTF-8 if the mark is that of UTF-16. All
@@ -147,6 +149,15 @@ mod tests {
         assert_eq!(read(&GBK.encode(text).0), (text.into(), Some("GBK")));
         assert_eq!(read(b"title = \"Gr\xf6\xdfe \xe4ndern\"").0, "title = \"Größe ändern\"");
         assert_eq!(read(b""), (String::new(), None));
+    }
+
+    #[test]
+    fn short_titles_are_read_in_the_language_of_the_user() {
+        for title in ["集群", "实验一", "测试", "主从", "哨兵", "演练", "故障"] {
+            let text = format!("title = \"{title}\"\n");
+            let decoded = Lang::Zh.scope(|| read(&GBK.encode(&text).0));
+            assert_eq!(decoded, (text, Some("GBK")));
+        }
     }
 
     #[test]
