@@ -15,8 +15,8 @@ use super::options::{Format, parse_milliseconds, parse_version};
 use super::output;
 use crate::operate::what_if::evidence::live::{self, LiveTarget};
 use crate::operate::what_if::evidence::{Address, Reading};
+use crate::operate::what_if::sentinels::is_sentinel;
 use crate::operate::what_if::trouble::NODE_TIMEOUTS_MS;
-use crate::operate::what_if::{host_map, sentinels::is_sentinel};
 use crate::support::report::abbreviated_names;
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
@@ -286,11 +286,6 @@ fn examine(
         }
     }
     let args = &args;
-    if let Some(NamedText { name, text }) = hosts
-        && !args.gate.is_empty()
-    {
-        host_map::check_for_gate(text).map_err(|error| error.at(name))?;
-    }
     let reading = reading.map_err(|errors| {
         partial::report_clues(args, &paste.name, &paste.text, join_errors(errors))
     })?;

@@ -1,6 +1,6 @@
 //! Splits a host map into lines and names. It may be typed by hand or saved by a spreadsheet.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::support::files::lookalike::{self, ascii, is_wide_separator};
 use crate::support::files::table::{Header, Row, Shape, normalized_name, whole_number};
@@ -40,15 +40,20 @@ const COLUMNS: [&[&str]; 5] = [
         "宿主机", "物理机",
     ],
     &["rack", "rack name", "rack id", "机架", "机柜", "机架号", "机柜号"],
-    &["zone", "az", "availability zone", "zone name", "zone id", "可用区", "区域"],
+    &[
+        "zone", "az", "availability zone", "zone name", "zone id", "datacenter", "data center",
+        "datacentre", "data centre", "dc", "idc", "site", "region", "location", "可用区", "区域",
+        "机房", "机房名称", "数据中心", "站点", "地域",
+    ],
     &["port", "端口", "端口号"],
 ];
 
 /// Names of columns that do not say where a node runs.
 #[rustfmt::skip]
-const REMARKS: [&str; 18] = [
+const REMARKS: &[&str] = &[
     "note", "notes", "comment", "comments", "remark", "remarks", "description", "role", "slots",
-    "status", "version", "备注", "说明", "描述", "角色", "状态", "版本", "序号",
+    "status", "version", "memory", "maxmemory", "ram", "cpu", "cpus", "cores", "os", "owner", "team",
+    "user", "password", "备注", "说明", "描述", "角色", "状态", "版本", "序号", "内存", "负责人", "密码",
 ];
 
 pub(super) struct HostMapLine {
@@ -73,34 +78,6 @@ pub(super) struct HostMap {
     pub lines: Vec<HostMapLine>,
     /// Notes about text that was ignored.
     pub notes: Vec<Bilingual>,
-    /// Names the ignored columns, if the rack or the zone is missing and may be among them.
-    ignored_columns: Option<Bilingual>,
-}
-
-impl HostMap {
-    fn note_ignored_columns(&mut self, ignored: Bilingual, header: &Header) {
-        self.notes.push(text!(
-            "{ignored}; only the node, port, host, rack and zone are read",
-            "{ignored}；只读取节点、端口、主机、机架和可用区"
-        ));
-        if Column::Rack.position(header).is_none() || Column::Zone.position(header).is_none() {
-            self.ignored_columns = Some(ignored);
-        }
-    }
-}
-
-/// Fails if a gate could pass only because the racks or zones are in a column that is ignored.
-/// Other mistakes are reported when the map is matched with the nodes.
-pub(crate) fn check_for_gate(text: &str) -> Result<(), Error> {
-    match read(text).ok().and_then(|map| map.ignored_columns) {
-        Some(ignored) => Err(error!(
-            "{ignored}, so --gate may miss a fatal rack or zone: name a column `rack` or `zone` \
-             to check it, or `note` to skip it",
-            "{ignored}，因此 --gate 可能漏掉致命的机架或可用区：要检查某一列，请把它命名为 \
-             `rack` 或 `zone`；要跳过它，请命名为 `note`"
-        )),
-        None => Ok(()),
-    }
 }
 
 pub(super) fn read(text: &str) -> Result<HostMap, Error> {
@@ -125,7 +102,7 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
     }
     let mut rows = shape.rows(text.as_bytes());
     let mut map = HostMap::default();
-    let mut filled_columns = BTreeSet::new();
+    let mut shared = SharedValues::default();
     while let Some(row) = rows.next().map_err(|e| e.to_string())? {
         if is_comment(&row.text(0)) {
             continue;
@@ -133,19 +110,31 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
         let fields = row_fields(&row, shape.header.as_ref())
             .map_err(|error| in_table_line(error, row.line))?;
         map.lines.push(HostMapLine { number: row.line, fields });
+        shared.add(&row);
+    }
+    if let Some(header) = &shape.header {
+        check_other_columns(&shared.columns, header)?;
+    }
+    Ok(map)
+}
+
+/// Finds the columns in which two rows have the same value. No other can be a common place.
+#[derive(Default)]
+struct SharedValues {
+    seen: BTreeMap<usize, BTreeSet<String>>,
+    columns: BTreeSet<usize>,
+}
+
+impl SharedValues {
+    fn add(&mut self, row: &Row<'_>) {
         for (column, cell) in row.texts().enumerate() {
-            if !cell.trim().is_empty() && !is_comment(&cell) {
-                filled_columns.insert(column);
+            let value = lookalike::normalized(cell.trim()).to_lowercase();
+            let is_filled = !value.is_empty() && !is_comment(&value);
+            if is_filled && !self.seen.entry(column).or_default().insert(value) {
+                self.columns.insert(column);
             }
         }
     }
-    if let Some(header) = &shape.header {
-        filled_columns.retain(|&column| !header.columns.contains(&Some(column)));
-        if let Some(ignored) = describe_ignored_columns(&filled_columns, &header.names) {
-            map.note_ignored_columns(ignored, header);
-        }
-    }
-    Ok(map)
 }
 
 /// Adds a line number to an error, in the style of the table reader's own errors.
@@ -166,11 +155,11 @@ fn row_fields(row: &Row<'_>, header: Option<&Header>) -> Result<Vec<String>, Err
     Ok(vec![with_port(node, field(Column::Port)?), host, rack, zone])
 }
 
-/// Names the unused columns, except for those that are known not to be places.
-fn describe_ignored_columns(unused: &BTreeSet<usize>, names: &[String]) -> Option<Bilingual> {
+/// Refuses the columns that are not read, and whose name does not rule out a place.
+fn check_other_columns(columns: &BTreeSet<usize>, header: &Header) -> Result<(), Error> {
     let mut shown = Vec::new();
-    for &column in unused {
-        let name = names.get(column).map_or("", String::as_str);
+    for &column in columns.iter().filter(|&&column| !header.columns.contains(&Some(column))) {
+        let name = header.names.get(column).map_or("", String::as_str);
         let plain = normalized_name(name);
         if name.is_empty() {
             shown.push((column + 1).to_string());
@@ -178,17 +167,23 @@ fn describe_ignored_columns(unused: &BTreeSet<usize>, names: &[String]) -> Optio
             shown.push(format!("`{name}`"));
         }
     }
-    match &shown[..] {
-        [] => None,
-        [one] => {
-            Some(text!("column {one} of the host map is ignored", "主机表中的 {one} 列被忽略"))
-        }
-        several => Some(text!(
-            "columns {} of the host map are ignored",
-            "主机表中的 {} 列被忽略",
+    let error = match &shown[..] {
+        [] => return Ok(()),
+        [one] => error!(
+            "column {one} is not read, but may be a place whose loss is fatal",
+            "{one} 列不会被读取，但它可能表示位置，而这个位置的故障可能是致命的"
+        ),
+        several => error!(
+            "columns {} are not read, but may be places whose loss is fatal",
+            "{} 列不会被读取，但它们可能表示位置，而这些位置的故障可能是致命的",
             listed(several)
-        )),
-    }
+        ),
+    };
+    Err(error.with_help(text!(
+        "one column each is read as `host`, `rack` and `zone`. Use these names for the columns to \
+         check, and `note` for the others",
+        "`host`、`rack` 和 `zone` 各读取一列。请用这些名字命名要检查的列，其余的命名为 `note`"
+    )))
 }
 
 /// Appends the port to a node's address, unless it has one already.

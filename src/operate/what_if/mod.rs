@@ -18,7 +18,7 @@ mod compare;
 pub(crate) mod evidence;
 pub(crate) mod extract;
 pub mod grow;
-pub(crate) mod host_map;
+mod host_map;
 pub mod instance;
 pub mod layout;
 pub(crate) mod loopback;

@@ -153,7 +153,7 @@ impl<'a> Matcher<'a> {
         let processes = self.names.find(node);
         if processes.is_empty() {
             if is_first && !node.contains(|c: char| c.is_ascii_digit()) {
-                return vec![unknown_header(node, &line.fields)];
+                return vec![unknown_header(node)];
             }
             self.unknown.push(format!("`{node}`"));
             return vec![error!("there is no node `{node}`", "没有节点 `{node}`")];
@@ -218,11 +218,10 @@ fn parse_fields(fields: &[String]) -> Result<(&str, Place), Error> {
 }
 
 /// Reports a first line that matches no process, and may be meant as a header.
-fn unknown_header(node: &str, fields: &[String]) -> Error {
-    let columns = fields.join("`, `");
+fn unknown_header(node: &str) -> Error {
     error!(
-        "there is no node `{node}`. If `{columns}` are columns, {}",
-        "没有节点 `{node}`。如果 `{columns}` 是列名，{}",
+        "there is no node `{node}`. If this line names columns, {}",
+        "没有节点 `{node}`。如果这一行是列名，{}",
         known_columns()
     )
 }
