@@ -71,7 +71,7 @@ fn ignores_what_pasting_adds() {
     );
     assert_recognised(
         "keys-in-fence.txt",
-        "ignored 4 lines, starting with line 1: `The keys:`; --raw keeps all",
+        "ignored 4 lines, starting with line 1; --raw keeps all",
     );
     assert_recognised("keys-in-quote.txt", "ignored quote marks; --raw keeps all");
 }

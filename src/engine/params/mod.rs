@@ -47,7 +47,10 @@ pub use nearest::nearest;
 pub use nearest::{choices, did_you_mean, mistyped, suggestion, unknown};
 pub use releases::{is_of_versions, strange_to};
 pub use rewrite::rewrite;
-pub use secrets::{BLANK, Secret, blank_secrets, replace_in_url, replace_secrets, takes_password};
+pub use secrets::{
+    BLANK, Secret, blank_secrets, replace_in_url, replace_secrets, takes_password,
+    without_echoed_arguments,
+};
 pub use sentinel::{MonitorConf, SentinelConf};
 pub use set::{SetContext, SetError};
 pub use table::{Config, DIRECTIVES, Directive};

@@ -34,9 +34,26 @@ pub fn takes_password(name: &str) -> bool {
             .is_some()
 }
 
-/// Returns a line with [`BLANK`] in the place of each secret.
+/// Ends a line of unknown syntax with [`BLANK`] at the first word that may be a secret. A command
+/// may begin at any word, also in quotes, as after `ssh` or `sh -c`.
 pub fn blank_secrets(line: &str) -> Cow<'_, str> {
-    replace_secrets(line, &mut |secret, _| (secret != Secret::Command).then(|| BLANK.into()))
+    /// MIGRATE has its password farthest from its name.
+    const MAX_COMMAND_WORDS: usize = 12;
+    let (words, starts) = unquoted_words(line);
+    let secret_after = |from: usize| {
+        let rest = &words[from..words.len().min(from + MAX_COMMAND_WORDS)];
+        // If other words follow AUTH and its password, that password looks like a user's name.
+        Some(from + first_secret(&rest[..rest.len().min(2)]).or_else(|| first_secret(rest))?)
+    };
+    match (0..words.len()).filter_map(secret_after).min() {
+        Some(at) => format!("{}{BLANK}", &line[..starts[at]]).into(),
+        None => line.into(),
+    }
+}
+
+/// Removes the arguments that a server repeats in its error for an unknown command, such as AUTH.
+pub fn without_echoed_arguments(error: &str) -> &str {
+    error.split_once(", with args beginning with").map_or(error, |(before, _)| before)
 }
 
 /// Replaces the secrets of a line, and keeps everything else as it is written. Empty words stay.
@@ -57,6 +74,20 @@ pub fn replace_secrets<'a>(line: &'a str, replace: &mut Replace<'_>) -> Cow<'a, 
 
 /// With unbalanced quotes, nothing says where a secret ends. The quotes stay unbalanced.
 fn cut_at_first_secret(line: &str) -> Cow<'_, str> {
+    let (words, starts) = unquoted_words(line);
+    match first_secret(&words) {
+        Some(at) => format!("{}\"{BLANK}", &line[..starts[at]]).into(),
+        None => line.into(),
+    }
+}
+
+fn first_secret(words: &[&str]) -> Option<usize> {
+    let found = Scan::run(words, &mut |secret, _| (secret != Secret::Command).then(String::new));
+    found.first().map(|(at, _)| *at)
+}
+
+/// Splits a line at all blanks, even between quotes. Also returns the offsets of the words.
+fn unquoted_words(line: &str) -> (Vec<&str>, Vec<usize>) {
     let mut words = Vec::new();
     let mut starts = Vec::new();
     let mut start = 0;
@@ -67,11 +98,7 @@ fn cut_at_first_secret(line: &str) -> Cow<'_, str> {
         }
         start += word.len();
     }
-    let found = Scan::run(&words, &mut |secret, _| (secret != Secret::Command).then(String::new));
-    match found.first() {
-        Some((at, _)) => format!("{}\"{BLANK}", &line[..starts[*at]]).into(),
-        None => line.into(),
-    }
+    (words, starts)
 }
 
 /// Replaces the password in `redis://USER:PASSWORD@HOST` or `redis://HOST?password=PASSWORD`.
@@ -328,6 +355,23 @@ mod tests {
     use super::*;
     use crate::params::{DIRECTIVES, LATER};
 
+    fn blanked(line: &str) -> Cow<'_, str> {
+        replace_secrets(line, &mut |secret, _| (secret != Secret::Command).then(|| BLANK.into()))
+    }
+
+    #[test]
+    fn a_line_of_unknown_syntax_ends_at_its_first_secret() {
+        for (line, shown) in [
+            ("ssh db1 'redis-cli -a PW info'", "ssh db1 'redis-cli -a ***"),
+            ("timeout 5 ./ask.sh --pass PW", "timeout 5 ./ask.sh --pass ***"),
+            ("echo \"AUTH PW\" | nc db1 6379", "echo \"AUTH ***"),
+            ("cannot reach redis://app:PW@db1", "cannot reach ***"),
+            ("ssh: connect to db1: Connection refused", "ssh: connect to db1: Connection refused"),
+        ] {
+            assert_eq!(blank_secrets(line), shown);
+        }
+    }
+
     #[test]
     fn blanks_each_secret_and_nothing_else() {
         for line in [
@@ -366,17 +410,14 @@ mod tests {
             "SADD set requirepass value",
             "CONFIG GET requirepass masterauth",
         ] {
-            assert_eq!(blank_secrets(&line.replace("PW", "made-up")), line.replace("PW", BLANK));
+            assert_eq!(blanked(&line.replace("PW", "made-up")), line.replace("PW", BLANK));
         }
     }
 
     #[test]
     fn a_quoted_secret_is_one_word_and_an_unclosed_one_ends_the_line() {
-        assert_eq!(
-            blank_secrets("CONFIG SET masterauth 'a b' hz 5"),
-            "CONFIG SET masterauth *** hz 5"
-        );
-        assert_eq!(blank_secrets("CONFIG SET masterauth 'a b hz 5"), "CONFIG SET masterauth \"***");
+        assert_eq!(blanked("CONFIG SET masterauth 'a b' hz 5"), "CONFIG SET masterauth *** hz 5");
+        assert_eq!(blanked("CONFIG SET masterauth 'a b hz 5"), "CONFIG SET masterauth \"***");
     }
 
     #[test]

@@ -27,6 +27,7 @@ use crate::base::excerpt::excerpt;
 use crate::base::lookalike;
 use crate::base::wording::too_large;
 use crate::base::{Bilingual, Error, error, tr};
+use crate::params::blank_secrets;
 
 /// Maximum input size in bytes for the parsers of nodes and INFO.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
@@ -64,7 +65,7 @@ impl TextError {
 
     fn excerpt(&self) -> String {
         let (start, width) = self.caret;
-        excerpt(&self.line_text, start, width)
+        excerpt(&blank_secrets(&self.line_text), start, width)
     }
 }
 

@@ -5,6 +5,7 @@ use super::source::is_fence;
 use crate::keys::display_key;
 use crate::support::report::wrap::shorten;
 use engine::base::tr;
+use engine::params::blank_secrets;
 
 /// Returns a note about decoration in the start of a list.
 pub fn decoration_note(sample: &[u8]) -> Option<String> {
@@ -55,7 +56,7 @@ fn part_of_keys(what: &str, line: &str) -> String {
 
 fn shortened(line: &str) -> String {
     const MAX_COLUMNS: usize = 40;
-    display_key(shorten(&line.replace('\t', " "), MAX_COLUMNS).as_bytes())
+    display_key(shorten(&blank_secrets(line).replace('\t', " "), MAX_COLUMNS).as_bytes())
 }
 
 /// Returns the lines whose number is one more or less than that of their neighbour.

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use super::collector::{Collector, event};
 use super::hosts::{self, LogWriter};
 use super::scan::{LogScan, parse_line};
+use super::secrets::without_secrets;
 use super::{Blow, Known, MAX_EVENTS, MergedLogs, Source, ids};
 use engine::base::{Bilingual, Error, Id, error, text};
 use engine::params::Config;
@@ -102,7 +103,8 @@ fn read_lines(
         let mut on_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = parse_line(unwrapped.text) else { return Ok(()) };
-            visit(HostId::new(first_host + writers.index_of(unwrapped.from, line.pid)), line)
+            let host = HostId::new(first_host + writers.index_of(unwrapped.from, line.pid));
+            visit(host, Line { text: &without_secrets(line.text), ..line })
         };
         if scan.is_newest_first() {
             log.read_back(&mut on_line)?;

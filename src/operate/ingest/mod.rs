@@ -49,6 +49,7 @@ mod overall;
 pub(crate) mod periods;
 mod process;
 mod scan;
+mod secrets;
 pub mod sentinel;
 pub mod sentinel_metrics;
 mod servers;

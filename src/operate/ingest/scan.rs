@@ -19,8 +19,6 @@ pub(super) const MAX_IDS: usize = 100_000;
 const ID_LENGTH: usize = 40;
 /// The length up to which a skipped line is kept.
 const KEPT_CHARS: usize = 200;
-/// The length up to which a note quotes a skipped line.
-const QUOTED_CHARS: usize = 120;
 
 /// The result of the first pass over a log.
 #[derive(Debug, Default)]
@@ -198,17 +196,12 @@ impl LogScan {
     }
 
     fn skipped_note(&self, log: &str) -> Option<Bilingual> {
-        let SkippedLine { number, text } = self.first_skipped.as_ref()?;
-        let cut: String = text.chars().take(QUOTED_CHARS).collect();
-        let dots = if cut.len() < text.len() { "..." } else { "" };
+        let number = self.first_skipped.as_ref()?.number;
         Some(match self.skipped {
-            1 => text!(
-                "{log}: skipped line {number}: `{cut}{dots}`",
-                "{log}: 跳过了第 {number} 行：`{cut}{dots}`"
-            ),
+            1 => text!("{log}: skipped line {number}", "{log}: 跳过了第 {number} 行"),
             n => text!(
-                "{log}: skipped {n} lines, such as line {number}: `{cut}{dots}`",
-                "{log}: 跳过了 {n} 行，最早的是第 {number} 行：`{cut}{dots}`"
+                "{log}: skipped {n} lines, starting with line {number}",
+                "{log}: 跳过了 {n} 行，最早的是第 {number} 行"
             ),
         })
     }

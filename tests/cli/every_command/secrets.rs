@@ -331,3 +331,56 @@ fn only_their_owner_can_read_the_files_for_real_servers() {
         assert_eq!(mode & 0o077, 0, "{}", file.display());
     }
 }
+
+const NODE: &str = "1111111111111111111111111111111111111111 10.0.0.1:7000@17000 myself,master - 0 0 1 \
+                    connected 0-16383";
+
+#[test]
+fn no_message_quotes_the_password_in_a_pasted_command() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let damaged_node = NODE.replace("0 0 1", "0 x 1");
+    for command in [
+        "$ docker exec r1 sh -c 'redis-cli -a made-up-A cluster nodes'",
+        "ssh db1 \"redis-cli --pass made-up-A --scan\"",
+        "timeout 5 ./ask.sh -a made-up-A",
+        "(error) ERR unknown command 'AUTH', with args beginning with: 'made-up-A'",
+    ] {
+        for reply in [NODE, &damaged_node, "name\ncache\nip\n10.0.0.1\nflags\nmaster", "user:1"] {
+            fs::write(dir.path().join("paste.txt"), format!("{command}\n{reply}\n"))
+                .expect("a file");
+            for line in [
+                "what-if paste.txt --single --trials 1 --node-timeout 200",
+                "slot --nodes paste.txt a",
+                "slot --keys paste.txt",
+                "ingest paste.txt",
+            ] {
+                let printed = run_in(dir.path(), line).text();
+                assert_eq!(leak(&printed), None, "{line}\n{command}\n{reply}\n{printed}");
+            }
+        }
+    }
+}
+
+#[test]
+fn ingest_blanks_the_secrets_in_logs() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let log = "\
+1:X 09 Jan 2027 10:00:00.100 # +monitor master m 10.0.0.1 6379 quorum 2
+1:X 09 Jan 2027 10:00:01.100 # +set master m 10.0.0.1 6379 auth-pass made-up-A # made-up-B
+1:X 09 Jan 2027 10:00:02.100 # +set master m 10.0.0.1 6379 rename-command CONFIG made-up-C
+1:X 09 Jan 2027 10:00:03.100 # +set master m 10.0.0.1 6379 parallel-syncs 7
+1:X 09 Jan 2027 10:00:04.100 # +set master m 10.0.0.1 auth-pass made-up-D
+>>> 'sentinel auth-pass m made-up-E'
+1:X 09 Jan 2027 10:00:05.100 # argv[1]: '\"made-up-F\"'
+1:X 09 Jan 2027 10:00:06.100 # Unable to AUTH to MASTER: -ERR unknown command 'AUTH', with args \
+beginning with: 'made-up-G'
+";
+    fs::write(dir.path().join("s1.log"), log).expect("a file");
+    let mut text = succeeds(dir.path(), "ingest s1.log -v --trace trace").text();
+    text += &succeeds(dir.path(), "ingest s1.log --json").text();
+    let trace = readable(&dir.path().join("trace"));
+    assert_eq!((leak(&text), leak(&trace)), (None, None), "{text}{trace}");
+    for kept in ["auth-pass ***", "rename-command CONFIG ***", "parallel-syncs 7"] {
+        assert!(trace.contains(kept), "{kept}: {trace}");
+    }
+}

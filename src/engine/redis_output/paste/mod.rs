@@ -46,10 +46,8 @@ pub use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub use transcript::{CliLogin, Exchange, Question, Transcript, parse_question};
 
-use crate::base::escape::printable;
 use crate::base::lookalike;
 use crate::base::tr;
-use crate::params::blank_secrets;
 
 /// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,29 +58,28 @@ pub struct Pasted<'a> {
     pub left_out: Option<LeftOut>,
 }
 
-/// The lines that [`clean`] removed from pasted text. `Display` shows their count and the first
-/// one.
+/// The lines that [`clean`] removed from pasted text. `Display` shows only numbers, because a
+/// command may have a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeftOut {
     /// 1-based line numbers, in ascending order.
     pub lines: Vec<usize>,
-    /// The first removed line, with colour codes and any `>` quote prefix stripped.
-    pub first: String,
+}
+
+impl LeftOut {
+    fn of(lines: Vec<usize>) -> Option<LeftOut> {
+        (!lines.is_empty()).then_some(LeftOut { lines })
+    }
 }
 
 impl fmt::Display for LeftOut {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const SHOWN: usize = 70;
-        let words = blank_secrets(self.first.trim());
-        let cut = if words.chars().count() > SHOWN { "..." } else { "" };
-        let words: String = words.chars().take(SHOWN).collect();
-        let words = printable(&words);
         let line = self.lines.first().unwrap_or(&0);
         f.write_str(&match self.lines.len() {
-            1 => tr!("ignored line {line}: `{words}{cut}`", "已忽略第 {line} 行：`{words}{cut}`"),
+            1 => tr!("ignored line {line}", "已忽略第 {line} 行"),
             count => tr!(
-                "ignored {count} lines, starting with line {line}: `{words}{cut}`",
-                "已忽略 {count} 行，最早的是第 {line} 行：`{words}{cut}`"
+                "ignored {count} lines, starting with line {line}",
+                "已忽略 {count} 行，最早的是第 {line} 行"
             ),
         })
     }
@@ -103,12 +100,7 @@ impl Pasted<'_> {
         let mut lines = more.to_vec();
         lines.extend(self.left_out.iter().flat_map(|removed| &removed.lines));
         lines.sort_unstable();
-        let line = *lines.first()?;
-        let first = match &self.left_out {
-            Some(removed) if removed.lines.first() == Some(&line) => removed.first.clone(),
-            _ => self.text.lines().nth(line - 1).unwrap_or_default().into(),
-        };
-        Some(LeftOut { lines, first })
+        LeftOut::of(lines)
     }
 
     /// Returns a note about the removed lines.
@@ -166,8 +158,7 @@ fn without_markup<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>
 fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
     let numbers: Vec<usize> =
         (1..).zip(lines).filter(|(_, line)| line.is_removed).map(|(number, _)| number).collect();
-    let first = numbers.first().map_or("", |number| &lines[number - 1].text).to_string();
-    let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
+    let left_out = LeftOut::of(numbers);
     let length_with_line_ends: usize = lines.iter().map(|line| line.text.len() + 1).sum();
     let is_unchanged =
         !text.contains('\r') && left_out.is_none() && length_with_line_ends == text.len() + 1;
@@ -271,11 +262,7 @@ mod tests {
             lines,
             [(2, "name"), (3, "cache"), (4, "runid"), (5, ""), (6, "flags"), (7, "master")]
         );
-        let note = pasted.note().unwrap();
-        assert!(
-            note.starts_with("ignored 2 lines") && note.contains("line 1: `$ redis-cli -a *** -p"),
-            "{note}"
-        );
+        assert_eq!(pasted.note().unwrap(), "ignored 2 lines, starting with line 1");
         assert_eq!(clean("port 7000\n").note(), None);
         assert_eq!(clean("# redis.conf\nport 7000 # ours\n").text, "\nport 7000\n");
     }

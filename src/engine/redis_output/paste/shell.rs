@@ -142,6 +142,8 @@ pub(super) fn runs_cli(command: &str) -> bool {
         "kubectl",
         "oc",
         "ssh",
+        "sh",
+        "bash",
         "watch",
         "timeout",
         "time",
@@ -151,7 +153,9 @@ pub(super) fn runs_cli(command: &str) -> bool {
     let mut words =
         command.split_ascii_whitespace().skip_while(|w| w.starts_with("REDISCLI_AUTH="));
     let Some(first) = words.next() else { return false };
-    is_cli(first) || WRAPPERS.contains(&first) && words.any(is_cli)
+    is_cli(first)
+        || WRAPPERS.contains(&first)
+            && words.any(|word| is_cli(word.trim_start_matches(['"', '\''])))
 }
 
 pub(super) fn is_cli(word: &str) -> bool {

@@ -9,6 +9,7 @@ use super::trouble::{TroubleLine, looks_like_trouble, shown, trouble};
 use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::support::files::lookalike;
 use engine::base::{Error, error};
+use engine::params::blank_secrets;
 use engine::redis_output::paste::{CliLogin, KubernetesFile};
 use engine::redis_output::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
 use engine::redis_output::paste::{errors_without_nodes, has_nodes, kind, wrong_kind};
@@ -125,7 +126,7 @@ fn complaints_in(pasted: &Pasted<'_>, unused: &[usize]) -> Vec<Complaint> {
     let mut complaints = Vec::new();
     for (line, text) in pasted.lines() {
         if unused.binary_search(&line).is_ok() && looks_like_trouble(text) {
-            complaints.push(Complaint { line, text: shown(text) });
+            complaints.push(Complaint { line, text: shown(&blank_secrets(text)) });
         }
     }
     complaints

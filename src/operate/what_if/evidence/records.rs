@@ -15,6 +15,7 @@ use serde::de::IgnoredAny;
 use super::Fields;
 use crate::support::files::lookalike::plain;
 use engine::base::{Bilingual, Error, text};
+use engine::params::blank_secrets;
 use engine::redis_output::paste::{Kind, join_lines, kind};
 use engine::redis_output::{Form, ListKind, Token, Tokens};
 
@@ -118,21 +119,22 @@ struct Pair {
 impl Pair {
     fn add_to(self, record: Option<&mut Fields>) -> Result<(), RecordError> {
         let Pair { line, key, value } = self;
+        let name = blank_secrets(&key);
         let problem = match (value, record) {
             (None, _) => {
-                text!("`{key}` has no value: the text is cut off", "`{key}` 没有值：文本被截断了")
+                text!("`{name}` has no value: the text is cut off", "`{name}` 没有值：文本被截断了")
             }
             (_, None) => text!(
-                "`{key}` begins no record: expected what redis-cli prints for SENTINEL \
+                "`{name}` begins no record: expected what redis-cli prints for SENTINEL \
                  MASTERS, REPLICAS and SENTINELS",
-                "记录不能以 `{key}` 开头：这里应是 redis-cli 执行 SENTINEL MASTERS、\
+                "记录不能以 `{name}` 开头：这里应是 redis-cli 执行 SENTINEL MASTERS、\
                  REPLICAS 和 SENTINELS 的输出"
             ),
             (Some(value), Some(record)) => {
                 if record.insert(key.clone(), value).is_none() {
                     return Ok(());
                 }
-                text!("`{key}` is there twice in one record", "`{key}` 在一条记录中出现了两次")
+                text!("`{name}` is there twice in one record", "`{name}` 在一条记录中出现了两次")
             }
         };
         Err(RecordError { line, problem })

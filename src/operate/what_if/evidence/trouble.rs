@@ -3,6 +3,7 @@
 
 use super::{Address, Silence};
 use crate::support::files::printable;
+use engine::params::without_echoed_arguments;
 
 /// The line that collectors write for a process that accepts a connection, but does not reply.
 pub(crate) const HUNG: &str = "Connected, but no reply in time";
@@ -85,9 +86,7 @@ pub(super) fn looks_like_trouble(line: &str) -> bool {
     SIGNS.iter().any(|sign| line.contains(sign))
 }
 
-/// Returns a line in a form that can be printed. A server repeats the arguments of an unknown
-/// command, which may be a password.
+/// Returns an error in a form that can be printed.
 pub(super) fn shown(line: &str) -> String {
-    let line = line.split(", with args beginning with").next().unwrap_or_default();
-    printable(line.trim()).to_string()
+    printable(without_echoed_arguments(line).trim()).to_string()
 }
