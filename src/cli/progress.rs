@@ -35,12 +35,16 @@ static SLOW_FORMATION: Once = Once::new();
 
 #[derive(clap::Args, Debug)]
 pub(super) struct Threads {
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[arg(long, value_name = "N", value_parser = thread_count_parser())]
     #[arg(help = tr!(
         "Number of worker threads. Does not change the results [default: one per core]",
         "工作线程数，不影响结果 [默认：每个核心一个]"
     ))]
     threads: Option<u16>,
+}
+
+pub(super) fn thread_count_parser() -> clap::builder::RangedI64ValueParser<u16> {
+    clap::value_parser!(u16).range(1..=1024)
 }
 
 impl Threads {

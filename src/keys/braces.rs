@@ -1,5 +1,7 @@
 //! Suggests hash tags that put the keys of one command into the same slot.
 
+use std::collections::BTreeSet;
+
 use super::display_key;
 use crate::slot::key_slot;
 
@@ -17,10 +19,11 @@ const MAX_PARTS: usize = 32;
 
 impl TagProposal {
     /// Wraps the keys' longest common part in braces, preferring parts that contain a number.
-    /// Returns `None` if the keys already share a slot or have no common part.
+    /// Returns `None` if the keys already share a slot, have no common part, or would lose their
+    /// distinct names.
     pub fn of(keys: &[&[u8]]) -> Option<TagProposal> {
         let first = key_slot(keys.first()?);
-        if keys.iter().all(|key| key_slot(key) == first) {
+        if keys.iter().all(|key| key_slot(key) == first) || differ_only_in_braces(keys) {
             return None;
         }
         let plain: Vec<Vec<u8>> = keys.iter().map(|key| without_braces(key)).collect();
@@ -38,6 +41,12 @@ impl TagProposal {
     pub fn escaped_keys(&self) -> Vec<String> {
         self.keys.iter().map(|key| display_key(key)).collect()
     }
+}
+
+/// Returns whether two of the keys would get the same name from the same hash tag.
+pub fn differ_only_in_braces(keys: &[&[u8]]) -> bool {
+    let plain = BTreeSet::from_iter(keys.iter().map(|key| without_braces(key)));
+    plain.len() < BTreeSet::from_iter(keys).len()
 }
 
 /// Returns the sequence of words in all keys that makes the best hash tag.
@@ -130,5 +139,12 @@ mod tests {
         assert_eq!(proposed(&["foo", "bar"]), None);
         assert_eq!(proposed(&["{a}1", "{a}2"]), None, "they are together already");
         assert_eq!(proposed(&["::", "{}"]), None);
+    }
+
+    #[test]
+    fn never_gives_two_keys_one_name() {
+        assert_eq!(proposed(&["user:{42}", "user:42"]), None);
+        assert_eq!(proposed(&["user:42:cart", "{user}:42", "user:{}42"]), None);
+        assert!(proposed(&["user:42", "user:42", "cart:42"]).is_some(), "one key, named twice");
     }
 }

@@ -136,10 +136,15 @@ pub struct TagsReport {
     pub keys_with_tag: u64,
     /// Share of all keys that have a hash tag, from 0 to 1.
     pub share: f64,
+    /// Number of keys whose first pair of braces is empty, which disables any hash tag.
+    pub keys_with_empty_tag: u64,
     /// Upper bound on how much any tag is undercounted.
     pub count_may_miss: u64,
     /// The tags with the most keys.
     pub top: Vec<TagRow>,
+    /// The tag with the most keys, even with `--top 0`.
+    #[serde(skip)]
+    pub largest: Option<TagRow>,
 }
 
 #[derive(Serialize)]
@@ -344,8 +349,10 @@ impl TagsReport {
         TagsReport {
             keys_with_tag: tagged,
             share: share(tagged, total.keys),
+            keys_with_empty_tag: counted.tags.keys_with_empty_tag,
             count_may_miss: counted.tags.max_undercount(),
             top: counted.tags.top(top).into_iter().map(tag).collect(),
+            largest: counted.tags.top(1).pop().map(tag),
         }
     }
 }

@@ -13,7 +13,7 @@ use engine::base::tr;
 /// The share of random lists that may be called uneven.
 const FALSE_ALARMS: f64 = 0.01;
 /// A hash tag or a key is large if it has more than this.
-const LARGE: Load = Load { keys: 10, bytes: 10_000 };
+pub const LARGE: Load = Load { keys: 10, bytes: 10_000 };
 /// A deviation within this many percentage points of the threshold is rounded to it.
 pub const ROUNDING_MARGIN: f64 = 0.05;
 /// The default of `--threshold`, in per cent.

@@ -3,12 +3,14 @@
 //! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
 //! `distribution` compares the counts with the masters of a `layout`, using `statistics` and
 //! `resize`, and `hot_slots` does so for CLUSTER SLOT-STATS. `evenness` gives the verdict for both.
-//! `groups` finds commands whose keys cross slots, `braces` proposes hash tags for them,
-//! and `odd` notices keys that may have been garbled, and `coverage` those that are missing.
+//! `command` finds the keys of a command, `groups` the commands whose keys cross slots, and
+//! `braces` proposes hash tags for them. `odd` notices keys that may have been garbled, and
+//! `coverage` those that are missing.
 //! `bench` measures the slot functions, and `placement` compares slots with other ways to shard.
 
 pub mod bench;
 pub(crate) mod braces;
+pub(crate) mod command;
 pub(crate) mod coverage;
 pub(crate) mod distribution;
 pub(crate) mod escape;

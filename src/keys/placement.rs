@@ -10,7 +10,7 @@ use super::evenness::Spread;
 use super::layout::SlotOwners;
 use super::resize::resize;
 use super::statistics::expected_max;
-use crate::slot::{Keys, Load, SLOTS, SlotSet, Tally, hash_tag, key_slot};
+use crate::slot::{Keys, Load, SLOTS, SlotSet, TagRule, Tally, hash_tag, key_slot};
 use engine::base::rng::mix;
 use engine::base::{Localized, localized};
 use engine::redis::data::keyspace::rdb::checksum;
@@ -29,6 +29,8 @@ pub struct Placements {
     pub missing_slots: String,
     /// How evenly hash slots spread the keys. Null if keys are missing.
     pub spread: Option<Spread>,
+    #[serde(skip)]
+    pub keys_with_empty_tag: usize,
     /// The ways to place keys.
     pub methods: Vec<Placement>,
 }
@@ -43,13 +45,23 @@ pub struct Placement {
     pub fullest: f64,
     /// Share of the keys that move when a master joins, from 0 to 1.
     pub moved_on_join: f64,
-    /// The same when the last master leaves. Null if it is the only one.
+    /// The same when a master leaves, as the mean over the masters. Null if there is only one.
     pub moved_on_leave: Option<f64>,
+}
+
+/// What a method does when a master leaves.
+#[derive(Clone, Copy)]
+enum Departure {
+    /// Only the keys of that master move.
+    OwnKeys,
+    /// Masters are numbered without gaps, so the last one takes the number that is freed.
+    Renumbering,
 }
 
 impl Placements {
     /// There must be at least one key.
     pub fn of(keys: Keys<'_>, layout: &SlotOwners, options: &DistributionOptions) -> Placements {
+        use Departure::{OwnKeys, Renumbering};
         let owners = &layout.slot_sets();
         let masters = owners.len() as u16;
         let slots = Vec::from_iter(keys.iter().map(key_slot));
@@ -66,10 +78,28 @@ impl Placements {
         };
         let by_jumps = |masters| hashes.iter().map(|&hash| jump(hash, masters)).collect();
         let methods = vec![
-            Placement::of("slots", localized("hash slots", "哈希槽"), masters, by_slots),
-            Placement::of("modulo", localized("hash mod N", "哈希取模"), masters, by_modulo),
-            Placement::of("ring", localized("ring (ketama)", "哈希环（ketama）"), masters, by_ring),
-            Placement::of("jump", localized("jump hash", "跳跃哈希"), masters, by_jumps),
+            Placement::of("slots", localized("hash slots", "哈希槽"), masters, OwnKeys, by_slots),
+            Placement::of(
+                "modulo",
+                localized("hash mod N", "哈希取模"),
+                masters,
+                Renumbering,
+                by_modulo,
+            ),
+            Placement::of(
+                "ring",
+                localized("ring (ketama)", "哈希环（ketama）"),
+                masters,
+                OwnKeys,
+                by_ring,
+            ),
+            Placement::of(
+                "jump",
+                localized("jump hash", "跳跃哈希"),
+                masters,
+                Renumbering,
+                by_jumps,
+            ),
         ];
         let mut tally = Tally::default();
         for &slot in &slots {
@@ -81,6 +111,10 @@ impl Placements {
             fullest_by_chance: fullest_by_chance(hashes, masters),
             missing_slots: missing.to_string(),
             spread: options.judge(&tally, layout, &missing),
+            keys_with_empty_tag: keys
+                .iter()
+                .filter(|key| TagRule::of(key) == TagRule::Empty)
+                .count(),
             methods,
         }
     }
@@ -92,6 +126,7 @@ impl Placement {
         name: &'static str,
         label: Localized,
         masters: u16,
+        departure: Departure,
         place: impl Fn(u16) -> Vec<u16>,
     ) -> Placement {
         let now = place(masters);
@@ -103,14 +138,36 @@ impl Placement {
                 *load += 1;
             }
         }
+        // Each key is counted once for every master whose departure would move it.
+        let moves_on_leave = || match departure {
+            Departure::OwnKeys => loads.iter().sum(),
+            Departure::Renumbering => moves_by_renumbering(&now, &place(masters - 1), masters),
+        };
         Placement {
             name,
             label,
-            fullest: share(loads.into_iter().max().unwrap_or(0)) * f64::from(masters),
+            fullest: share(loads.iter().copied().max().unwrap_or(0)) * f64::from(masters),
             moved_on_join: moved(place(masters + 1)),
-            moved_on_leave: (masters > 1).then(|| moved(place(masters - 1))),
+            moved_on_leave: (masters > 1).then(|| share(moves_on_leave()) / f64::from(masters)),
         }
     }
+}
+
+/// Sums up the keys that move when each master leaves in turn. `now` and `later` have the number of
+/// each key's master, before and after.
+fn moves_by_renumbering(now: &[u16], later: &[u16], masters: u16) -> usize {
+    let mut moves = 0;
+    for (&old, &new) in now.iter().zip(later) {
+        moves += usize::from(if old == new {
+            1
+        } else if old == masters - 1 {
+            // The key stays only if its master takes over the number `new`.
+            masters - 1
+        } else {
+            masters
+        });
+    }
+    moves
 }
 
 /// A slot without an owner gets a number that no master has.
@@ -187,6 +244,8 @@ mod tests {
             for method in placements(&keys, masters).methods {
                 let (on_join, on_leave) = match method.name {
                     "modulo" => (n / (n + 1.0), (n - 1.0) / n),
+                    // Unless the last master leaves, most of its keys move too.
+                    "jump" => (1.0 / (n + 1.0), 2.0 * (n - 1.0) / (n * n)),
                     _ => (1.0 / (n + 1.0), 1.0 / n),
                 };
                 // A master's part of the ring varies by one in the root of its 160 points.
@@ -195,6 +254,16 @@ mod tests {
                 assert!(is_near(method.moved_on_join, on_join), "{}, {n}", method.name);
                 assert!(is_near(method.moved_on_leave.unwrap(), on_leave), "{}, {n}", method.name);
             }
+        }
+    }
+
+    #[test]
+    fn the_share_that_moves_on_leaving_does_not_depend_on_which_master_is_last() {
+        // The first of three masters has the tag `b`, and the last has `a`.
+        for tag in ["a", "b"] {
+            let keys = Workload::new("", (0..100).map(|i| format!("{{{tag}}}{i}").into_bytes()));
+            let moved = placements(&keys, 3).methods[0].moved_on_leave.unwrap();
+            assert!((moved - 1.0 / 3.0).abs() < 1e-9, "{tag}: {moved}");
         }
     }
 

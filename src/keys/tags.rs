@@ -21,6 +21,8 @@ pub(super) const MAX_TAG_BYTES: usize = 61;
 pub struct TopTags {
     sets: Vec<TagSet>,
     total: Load,
+    /// The number of keys whose first pair of braces is empty, so that they have no tag.
+    pub keys_with_empty_tag: u64,
 }
 
 /// A hash tag, with the keys that were counted for it.
@@ -110,13 +112,17 @@ impl Default for TopTags {
         let tags = [Tag::new(&[], 0); WAYS];
         let empty =
             TagSet { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], subtracted: 0, tags };
-        TopTags { sets: vec![empty; SETS], total: Load::default() }
+        TopTags { sets: vec![empty; SETS], total: Load::default(), keys_with_empty_tag: 0 }
     }
 }
 
 impl TopTags {
-    /// Counts keys with this tag. `slot` is the slot of the untruncated tag.
+    /// Counts keys with this text in their first pair of braces. `slot` is the slot of the keys.
     pub fn add(&mut self, tag: &[u8], slot: u16, load: Load) {
+        if tag.is_empty() {
+            self.keys_with_empty_tag = self.keys_with_empty_tag.saturating_add(load.keys);
+            return;
+        }
         self.total.add(load);
         self.count(&tag[..tag.len().min(MAX_TAG_BYTES)], slot, load);
     }
@@ -135,6 +141,8 @@ impl TopTags {
 
     pub fn merge(&mut self, other: TopTags) {
         self.total.add(other.total);
+        self.keys_with_empty_tag =
+            self.keys_with_empty_tag.saturating_add(other.keys_with_empty_tag);
         for (mine, theirs) in self.sets.iter_mut().zip(&other.sets) {
             mine.subtracted += theirs.subtracted;
         }

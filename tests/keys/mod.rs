@@ -18,11 +18,14 @@ use crate::support::transcript::transcripts;
 transcripts![
     #[ignore = "slow: .ci/run long"]
     balance,
+    commands,
     #[ignore = "slow: .ci/run long"]
     hot,
     lookup,
     mistakes,
-    nodes
+    nodes,
+    tables,
+    tags
 ];
 
 fn slot() -> Command {

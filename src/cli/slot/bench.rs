@@ -126,6 +126,11 @@ pub(super) fn time_keys(
     report.blank();
     report.table(time_table(main));
     report.aside(describe_keys(&keys, !args.keys.is_empty()));
+    report.blank();
+    let disabled = placements.keys_with_empty_tag as u64;
+    if let Some(text) = summary::disabled_tags(disabled, keys.len() as u64) {
+        report.text(text);
+    }
     add_placements(&mut report, &placements);
     if report.is_verbose() {
         report.blank();
@@ -326,7 +331,6 @@ fn describe_keys(keys: &Workload, are_own: bool) -> String {
 }
 
 fn add_placements(report: &mut Report, placements: &Placements) {
-    report.blank();
     let Some(spread) = &placements.spread else {
         return report.text(summary::only_some_nodes());
     };

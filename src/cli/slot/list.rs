@@ -34,7 +34,9 @@ pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     }
     Destinations::default().file("--svg", FileKind::Svg, args.svg.as_deref()).check()?;
     let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
-    let reading = Reading::Counts(args.threads.unwrap_or(cores));
+    // Each thread has its own tables, and more threads than cores hash no faster.
+    let threads = args.threads.and_then(|count| NonZeroUsize::new(count.into()));
+    let reading = Reading::Counts(threads.map_or(cores, |threads| threads.min(cores)));
     let counted = read_all(&args.input, args.by, reading, &AtomicBool::new(false))?;
     let unit = choose_unit(args, &counted)?;
     let options = options(args, layout, unit);
@@ -226,8 +228,7 @@ fn count(
     } else {
         let expected = if args.csv { ExpectedList::Table } else { ExpectedList::Any };
         let mut list = KeyList::new(input)?;
-        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
-        list.is_named_like_table = extension == "csv" || extension == "tsv";
+        list.is_named_like_table = source::is_named_like_table(path);
         format::count(list, expected, reading)
     }
 }

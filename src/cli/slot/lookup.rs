@@ -7,9 +7,8 @@ use serde::Serialize;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::keys::bench::Workload;
-use crate::keys::{
-    braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
-};
+use crate::keys::braces::{TagProposal, differ_only_in_braces};
+use crate::keys::{display_key, escape::escape, layout::SlotOwners, odd::OddKeys};
 use crate::lab::report::rows::without_formula;
 use crate::slot::{SLOTS, TagRule, hash_tag, key_slot, key_slots};
 use crate::support::files::table::write_row;
@@ -167,6 +166,14 @@ fn answer(report: &mut Report, rows: &[KeyRow], slots: usize) {
 
 /// Adds advice on how to handle keys that are in different slots.
 fn add_tag_advice(report: &mut Report, keys: &[&[u8]]) {
+    if differ_only_in_braces(keys) {
+        return report.text(tr!(
+            "Some names differ only in their braces, so a common hash tag would make them one key. \
+             If they are meant to be one, spell them alike. Otherwise, rename one first.",
+            "有些键名只有花括号不同，加上相同的哈希标签后就成了同一个键。如果本来就是同一个键，\
+             请统一写法；否则请先给其中一个改名。"
+        ));
+    }
     let Some(proposal) = TagProposal::of(keys) else {
         report.text(tr!(
             "Their names have nothing in common. Use a separate command for each, or rename them \

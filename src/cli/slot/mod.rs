@@ -6,7 +6,6 @@
 //! `crate::keys`.
 
 use std::ffi::OsString;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -14,7 +13,9 @@ use super::exit::{Exit, finish};
 use super::input::read_paste;
 use super::options::Format;
 use super::output;
+use super::progress::thread_count_parser;
 use crate::keys::bench::Workload;
+use crate::keys::command::{KeyedCommand, with_raw_hint};
 use crate::keys::evenness::DEFAULT_THRESHOLD;
 use crate::keys::groups::Groups;
 use crate::keys::layout::SlotOwners;
@@ -22,7 +23,7 @@ use crate::keys::read::decorated;
 use crate::keys::read::source::{self, KeyList};
 use crate::keys::unit::Unit;
 use crate::support::files::{note_input, shell_quote};
-use engine::base::{Error, error, text, tr};
+use engine::base::{Bytes, Error, error, text, tr};
 
 pub(super) mod bench;
 mod groups;
@@ -52,17 +53,18 @@ pub use bench::MAX_TIMED_BYTES;
 ))]
 pub struct SlotArgs {
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
-    #[arg(help = tr!(
-        "Keys to hash, which may contain arbitrary bytes",
-        "要计算的键，可以包含任意字节"
+    #[arg(allow_negative_numbers = true, help = tr!(
+        "Keys to hash, or a command such as MGET with its arguments",
+        "要计算的键，或者 MGET 之类的命令及其参数"
     ))]
     key: Vec<OsString>,
     #[command(flatten)]
     input: KeyInput,
     #[arg(long, value_name = "FILE", conflicts_with_all = ["keys", "bench"])]
     #[arg(help = tr!(
-        "Check that the keys on each line of FILE share a slot (`-` for standard input)",
-        "检查 FILE（`-` 表示标准输入）中每一行的键是否在同一个槽"
+        "Check that each line of FILE (`-` for standard input) uses one slot. A line has keys or a \
+         command",
+        "检查 FILE（`-` 表示标准输入）的每一行是否只涉及一个槽。每行可以是若干个键，也可以是一条命令"
     ))]
     groups: Option<PathBuf>,
     #[arg(long, value_enum)]
@@ -91,9 +93,9 @@ pub struct SlotArgs {
         "输出所有槽的热力图"
     ))]
     svg: Option<PathBuf>,
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = thread_count_parser())]
     #[arg(help = tr!("Number of threads [default: one per core]", "线程数 [默认：每个核心一个]"))]
-    threads: Option<NonZeroUsize>,
+    threads: Option<u16>,
     #[arg(long, value_enum, default_value_t = SlotFormat::Text)]
     #[arg(help = tr!(
         "Output format. CSV has the slot of each key",
@@ -128,8 +130,10 @@ struct KeyInput {
     null: bool,
     #[arg(long, conflicts_with_all = ["resp", "csv"])]
     #[arg(help = tr!(
-        "Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR",
-        "原样读取每一行，包括引号、`1)` 之类的前缀和行尾的 CR"
+        "Read each line of --keys verbatim, including commas, quotes, prefixes like `1)` and a \
+         trailing CR. Without --keys, treat the name of a command as a key",
+        "原样读取 --keys 的每一行，包括逗号、引号、`1)` 之类的前缀和行尾的 CR。没有 --keys 时，\
+         把命令名也当作键"
     ))]
     raw: bool,
     #[arg(long, conflicts_with = "csv")]
@@ -201,7 +205,7 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
     }
     let layout = args.input.open(args.groups.as_ref(), args.format.of_report())?;
     if let Some(path) = &args.groups {
-        return check_groups(path, &layout, args.format.of_report());
+        return check_groups(path, args.input.raw, &layout, args.format.of_report());
     }
     if !args.input.keys.is_empty() {
         list::run(args, &layout)?;
@@ -212,16 +216,38 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         );
         return Err(error!("no keys given", "没有给出键").with_help(help));
     } else {
-        note_file_among_keys(&args.key);
-        let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
-        match args.format {
-            SlotFormat::Csv => {
-                lookup::print_csv([Workload::new("", keys.into_iter().map(Vec::from))], &layout)?
-            }
-            format => lookup::show(&keys, &layout, format.of_report())?,
+        let keys = keys_in_arguments(args)?;
+        if args.format == SlotFormat::Csv {
+            lookup::print_csv([Workload::new("", keys)], &layout)?;
+        } else {
+            let keys = Vec::from_iter(keys.iter().map(Vec::as_slice));
+            lookup::show(&keys, &layout, args.format.of_report())?;
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the arguments, or only their keys if they are a command. A single word is a key.
+fn keys_in_arguments(args: &SlotArgs) -> Result<Vec<Vec<u8>>, Error> {
+    let words = Vec::from_iter(args.key.iter().map(|word| Bytes::from(word.as_encoded_bytes())));
+    if !args.input.raw
+        && words.len() > 1
+        && let Some(KeyedCommand { name, keys }) = KeyedCommand::parse(&words)?
+    {
+        if keys.is_empty() {
+            return Err(with_raw_hint(error!(
+                "this {name} command has no keys, so it has no slot",
+                "这条 {name} 命令没有键，所以不属于任何槽"
+            )));
+        }
+        output::note(tr!(
+            "read as the command {name}; --raw treats each word as a key",
+            "按命令 {name} 读取；--raw 会把每个词都当作键"
+        ));
+        return Ok(keys);
+    }
+    note_file_among_keys(&args.key);
+    Ok(words.iter().map(|word| word.to_vec()).collect())
 }
 
 fn check_options(args: &SlotArgs) -> Result<(), Error> {
@@ -257,10 +283,10 @@ impl KeyInput {
         for list in &self.keys {
             note_input(list);
         }
-        if (self.null || self.raw || self.resp || self.csv) && self.keys.is_empty() {
+        if (self.null || self.resp || self.csv) && self.keys.is_empty() {
             return Err(error!(
-                "--null, --raw, --resp and --csv need --keys FILE",
-                "--null、--raw、--resp 和 --csv 需要与 --keys FILE 一起使用"
+                "--null, --resp and --csv need --keys FILE",
+                "--null、--resp 和 --csv 需要与 --keys FILE 一起使用"
             ));
         }
         if let Some(path) = &self.nodes
@@ -298,13 +324,25 @@ fn note_file_among_keys(keys: &[OsString]) {
     }
 }
 
-fn check_groups(path: &Path, layout: &SlotOwners, format: Format) -> Result<ExitCode, Error> {
+fn check_groups(
+    path: &Path,
+    is_raw: bool,
+    layout: &SlotOwners,
+    format: Format,
+) -> Result<ExitCode, Error> {
     let (input, _) = source::open(path)?;
     let mut list = KeyList::new(input).map_err(|e| Error::new(e.to_string()).at(path.display()))?;
+    if !is_raw && source::is_named_like_table(path) && list.start.contains(&b',') {
+        let error = error!(
+            "--groups reads no tables: separate the keys with spaces or tabs",
+            "--groups 不读取表格：请用空格或制表符分隔各个键"
+        );
+        return Err(with_raw_hint(error.at(path.display())));
+    }
     list.normalize_line_endings();
     print_notes(path, &list.notes);
     print_notes(path, decorated::decoration_note(&list.start).as_slice());
-    let mut groups = Groups::new(list.into_text());
+    let mut groups = Groups::new(list.into_text(), is_raw);
     let printed = match format {
         Format::Json => groups::print_json(&mut groups, layout),
         Format::Text => groups::show(&mut groups, layout, &path.display().to_string()),

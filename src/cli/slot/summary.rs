@@ -2,8 +2,8 @@
 
 use super::heat;
 use super::moves::Moves;
-use crate::keys::distribution::{Distribution, MasterRow};
-use crate::keys::evenness::{Evenness, Spread};
+use crate::keys::distribution::{Distribution, MasterRow, TagRow};
+use crate::keys::evenness::{Evenness, LARGE, Spread};
 use crate::keys::unit::Unit;
 use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 use engine::base::tr;
@@ -33,6 +33,20 @@ pub(super) fn only_some_nodes() -> String {
     )
 }
 
+/// Says that `{}` disables the hash tags of some keys, which makes their spread look better.
+pub(super) fn disabled_tags(disabled: u64, all: u64) -> Option<String> {
+    let keys = counted(all, "key", "个键");
+    (disabled > 0).then(|| {
+        tr!(
+            "In {} of {keys}, an empty {{}} disables the hash tag. The whole key is hashed, so keys \
+             that belong together can get CROSSSLOT.",
+            "{keys}中有 {} 个的哈希标签因为空的 {{}} 而失效。参与哈希的是整个键，\
+             所以本该在一起的键可能遇到 CROSSSLOT。",
+            grouped(disabled)
+        )
+    })
+}
+
 pub(super) fn tone_of(spread: &Spread) -> Tone {
     match spread.verdict {
         Evenness::Even => Tone::Good,
@@ -48,6 +62,7 @@ struct KeyListSummary<'a> {
 
 impl KeyListSummary<'_> {
     fn describe(&self, report: &mut Report) {
+        report.caveat(disabled_tags(self.list.tags.keys_with_empty_tag, self.list.keys));
         if !self.list.missing_slots.is_empty() {
             return self.ask_for_other_nodes(report);
         }
@@ -243,13 +258,22 @@ impl KeyListSummary<'_> {
         report.blank();
         let share = percent(tags.keys_with_tag, self.list.keys);
         report.text(tr!("{share} of the keys have a hash tag.", "{share} 的键带有哈希标签。"));
+        // With too many tags to count, the small ones that remain are arbitrary.
+        let wants_all = report.is_verbose() && tags.count_may_miss == 0;
+        let listed = Vec::from_iter(tags.top.iter().filter(|tag| wants_all || self.is_large(tag)));
+        if listed.is_empty() {
+            if self.list.tags.largest.as_ref().is_none_or(|tag| !self.is_large(tag)) {
+                report.text(self.describe_small_tags());
+            }
+            return;
+        }
         let mut table = Table::new([
             Column::left(tr!("largest tags", "最大的标签")),
             Column::right(tr!("keys", "键")),
             Column::right(tr!("share", "占比")),
             Column::right(tr!("slot", "槽")),
         ]);
-        for row in &tags.top {
+        for row in listed {
             let tag = format!("{{{}}}", row.tag);
             table.row([
                 tag,
@@ -259,12 +283,30 @@ impl KeyListSummary<'_> {
             ]);
         }
         report.table(table);
-        if tags.count_may_miss > 0 && !tags.top.is_empty() {
+        if tags.count_may_miss > 0 {
             let most = grouped(tags.count_may_miss);
             report.aside(tr!(
                 "There are so many tags that each count may be too low by up to {most}.",
                 "标签种类太多，每项计数最多可能偏小 {most}。"
             ));
+        }
+    }
+
+    /// Returns whether a tag has a hundredth of an average master's keys. In a short list, a few
+    /// keys reach that, so it needs more than [`LARGE`] or a tenth of the list.
+    fn is_large(&self, tag: &TagRow) -> bool {
+        let average = self.list.keys / self.list.masters.len().max(1) as u64;
+        tag.keys >= average / 100 && (tag.keys > LARGE.keys || tag.share >= 0.1)
+    }
+
+    fn describe_small_tags(&self) -> String {
+        let tags = &self.list.tags;
+        let most = tags.largest.as_ref().map_or(0, |tag| tag.keys) + tags.count_may_miss;
+        let most = counted(most, "key", "个键");
+        if self.unit == Unit::Keys {
+            tr!("No tag is large: none has more than {most}.", "没有大的标签：每个最多 {most}。")
+        } else {
+            tr!("No tag has more than {most}.", "每个标签最多 {most}。")
         }
     }
 

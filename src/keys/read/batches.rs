@@ -92,9 +92,7 @@ impl BatchCounter {
             }
             let start = self.starts[key] as usize;
             let end = self.ends[key] as usize;
-            if let Some(len) = memchr(b'}', &block[open + 1..end])
-                && len > 0
-            {
+            if let Some(len) = memchr(b'}', &block[open + 1..end]) {
                 let tag = &block[open + 1..open + 1 + len];
                 self.counted.tags.add(
                     tag,

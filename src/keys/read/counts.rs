@@ -68,8 +68,10 @@ impl KeyCounts {
         if let Some(feed) = &self.feed {
             feed.add([key]);
         }
-        if let TagRule::Tag { start, end } = TagRule::of(key) {
-            self.tags.add(&key[start..end], slot, load);
+        match TagRule::of(key) {
+            TagRule::Tag { start, end } => self.tags.add(&key[start..end], slot, load),
+            TagRule::Empty => self.tags.add(b"", slot, load),
+            TagRule::NoOpen | TagRule::NoClose => {}
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Detects the format of a key list from its first 64 KiB, and counts the keys.
 
-use super::csv::{count_csv, is_table, is_table_of_slots};
+use super::csv::{could_be_table, count_csv, detect_shape, has_header, is_table_of_slots};
 use super::delimited::count_delimited;
 use super::reply::is_resp;
 use super::source::KeyList;
@@ -38,7 +38,7 @@ impl ListFormat {
         if is_resp(sample) {
             return ListFormat::Resp;
         }
-        let has_header = is_table(list);
+        let has_header = has_header(sample);
         let has_cursors = scan::has_pages_in_rows(sample, list.extent);
         if has_cursors || (!has_header && array::is_array(sample, list.extent)) {
             return ListFormat::Array { has_cursors };
@@ -46,7 +46,7 @@ impl ListFormat {
         match (terminal::detect_terminal_output(sample, list.extent), expected) {
             (Some(TerminalStyle::Numbered), _) => ListFormat::Terminal,
             (_, ExpectedList::Table) => ListFormat::Table,
-            _ if has_header => ListFormat::Table,
+            _ if has_header || list.is_named_like_table => ListFormat::Table,
             (Some(TerminalStyle::OnlyQuoted), ExpectedList::Any) => ListFormat::Terminal,
             (None, ExpectedList::Any) => ListFormat::Lines,
         }
@@ -114,6 +114,9 @@ pub fn count(
     if mistake.is_none() && !is_table && format != ListFormat::Bigkeys {
         mistake = wrong_file::other_reply(&list.start);
     }
+    if mistake.is_none() && format == ListFormat::Lines {
+        mistake = wrong_file::wide_table(&list.start);
+    }
     if let Some(what) = mistake {
         return Err(wrong_file::refusal(what));
     }
@@ -122,11 +125,8 @@ pub fn count(
     }
     let mut notes = list.notes.clone();
     notes.extend(format.note(array_line));
-    if format == ListFormat::Table && expected == ExpectedList::Any {
-        notes.push(tr!(
-            "read as a table with a header; --raw treats each line as a key",
-            "按带表头的表格读取；--raw 会把每一行当作一个键"
-        ));
+    if format == ListFormat::Table {
+        notes.extend(table_note(&list.start, expected));
     }
     let mut counted = match format {
         ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader(), reading)?,
@@ -149,6 +149,27 @@ pub fn count(
     Ok(counted)
 }
 
+/// Says how a table is read, unless the options say so already.
+fn table_note(sample: &[u8], expected: ExpectedList) -> Option<String> {
+    let shape = detect_shape(sample);
+    let by = shape.separator.escape_ascii();
+    let how = if shape.header.is_some() {
+        tr!("read as a table with a header", "按带表头的表格读取")
+    } else {
+        tr!(
+            "read as key, count and bytes, separated by '{by}'",
+            "按键、数量和字节数三列读取，分隔符为 '{by}'"
+        )
+    };
+    if expected == ExpectedList::Any {
+        return Some(tr!(
+            "{how}; --raw treats each line as a key",
+            "{how}；--raw 会把每一行当作一个键"
+        ));
+    }
+    (shape.header.is_none() && shape.separator != b',').then_some(how)
+}
+
 /// Counts the keys in a list with one key per line.
 fn count_lines(
     list: KeyList<'_>,
@@ -158,6 +179,12 @@ fn count_lines(
     let sample = &list.start;
     notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
     notes.extend(wrong_file::repetition_note(sample));
+    if could_be_table(sample) {
+        notes.push(tr!(
+            "each whole line counts as a key; for a table of keys and numbers, add --csv",
+            "每一整行都算作一个键；如果这是键和数字组成的表格，请加上 --csv"
+        ));
+    }
     let end = list.delimiter();
     let has_bom = list.has_bom;
     let counted = count_delimited(list.into_text(), end, reading)?;

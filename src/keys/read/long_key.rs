@@ -56,10 +56,11 @@ impl LongKey {
         }
     }
 
-    /// Returns the slot of the key, and the first bytes of its hash tag if it has one.
+    /// Returns the slot of the key, and the first bytes in its first pair of braces.
     pub fn finish(self) -> (u16, Option<Vec<u8>>) {
         match self.tag {
             TagSearch::After { slot, begin } => (slot, Some(begin)),
+            TagSearch::Empty => (self.whole_key_crc.finalize() % SLOTS, Some(Vec::new())),
             _ => (self.whole_key_crc.finalize() % SLOTS, None),
         }
     }
@@ -80,6 +81,7 @@ mod tests {
                 assert_eq!(long.len, key.len());
                 let tag = match TagRule::of(key.as_bytes()) {
                     TagRule::Tag { start, end } => Some(key.as_bytes()[start..end].to_vec()),
+                    TagRule::Empty => Some(Vec::new()),
                     _ => None,
                 };
                 assert_eq!(long.finish(), (key_slot(key.as_bytes()), tag), "{key} cut at {cut}");

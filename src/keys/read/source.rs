@@ -32,6 +32,12 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), Error> {
     Ok((Box::new(file), meta.is_file().then_some(meta.len())))
 }
 
+/// Returns whether the file's name ends in `.csv` or `.tsv`.
+pub fn is_named_like_table(path: &Path) -> bool {
+    let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+    extension == "csv" || extension == "tsv"
+}
+
 /// How much of a list its sample has.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SampleExtent {
@@ -54,7 +60,7 @@ pub struct KeyList<'a> {
     pub extent: SampleExtent,
     /// Whether the list began with a UTF-8 byte-order mark.
     pub has_bom: bool,
-    /// Whether the file's name ends in `.csv` or `.tsv`.
+    /// See [`is_named_like_table`].
     pub is_named_like_table: bool,
     pub notes: Vec<String>,
 }

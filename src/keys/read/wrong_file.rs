@@ -7,7 +7,7 @@ use super::reply::{Item, is_number, items};
 use super::{InputError, cluster_info};
 use crate::keys::display_key;
 use engine::base::tr;
-use engine::params::directive;
+use engine::params::{directive, without_echoed_arguments};
 use engine::redis_output::paste::{Kind, kind};
 
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
@@ -49,7 +49,7 @@ pub(super) fn known(sample: &[u8]) -> Option<String> {
         ERROR_STARTS.iter().any(|start| line.starts_with(start)) && line.matches(' ').count() > 1
     };
     if let Some(line) = text.lines().find(is_error) {
-        let line = display_key(line.as_bytes());
+        let line = display_key(without_echoed_arguments(line).as_bytes());
         return Some(tr!(
             "this has an error of redis-cli in the place of keys: `{line}`",
             "这里不是键，而是 redis-cli 的报错：`{line}`"
@@ -100,6 +100,20 @@ pub(super) fn other_reply(sample: &[u8]) -> Option<String> {
         return None;
     };
     Some(not_keys(&tr!("a reply with {sign}", "含有{sign}的响应")))
+}
+
+/// Recognises a table whose first row is too long for its header to be detected.
+pub(super) fn wide_table(sample: &[u8]) -> Option<String> {
+    const MAX_SEPARATORS: usize = 1000;
+    let first_line = sample.split(|&byte| byte == b'\n').next()?;
+    let separators = first_line.iter().filter(|byte| b",;\t".contains(byte)).count();
+    (separators > MAX_SEPARATORS).then(|| {
+        tr!(
+            "the first line has more than {MAX_SEPARATORS} cells: give each key its own line, and \
+             remove the other columns",
+            "第一行的单元格超过 {MAX_SEPARATORS} 个：请让每个键各占一行，并删去其他列"
+        )
+    })
 }
 
 pub(super) fn refusal(what: String) -> InputError {

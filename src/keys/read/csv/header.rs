@@ -1,7 +1,6 @@
 //! Tells a table with a header from a list whose keys contain commas, and finds its keys.
 
 use super::COLUMNS;
-use crate::keys::read::source::KeyList;
 use crate::support::files::table::{
     Header, Rows, Shape, TableError, normalized_name, whole_number,
 };
@@ -16,21 +15,32 @@ pub fn detect_shape(start: &[u8]) -> Shape {
     if known.named_columns() > 1 {
         return known;
     }
-    known.with_any_header(start, &COLUMNS, is_header).unwrap_or(known)
+    if let Some(shape) = known.with_any_header(start, &COLUMNS, is_header) {
+        return shape;
+    }
+    if known.header.is_some() || known.fits {
+        return known;
+    }
+    // With the wrong separator, each whole row would be a key.
+    let has_tabs = start.contains(&b'\t');
+    Shape::of(start, &COLUMNS, |row| row.width() > 1 || has_tabs && row.separator == b'\t')
 }
 
 /// Returns whether a list is a table with a header.
-pub fn is_table(list: &KeyList<'_>) -> bool {
-    let known = known_shape(&list.start);
+pub fn has_header(start: &[u8]) -> bool {
+    let known = known_shape(start);
     if known.named_columns() > 1 {
-        let rows = sample(known.rows(&list.start[..]));
+        let rows = sample(known.rows(start));
         let with_cells = rows.iter().filter(|row| row.len() > 1).count();
         // One line alone may be a reply of `redis-cli --csv`.
-        return with_cells * 2 >= rows.len() && (with_cells > 0 || !list.start.starts_with(b"\""));
+        return with_cells * 2 >= rows.len() && (with_cells > 0 || !start.starts_with(b"\""));
     }
-    // With one column, only the file's name shows that `key` is no key.
-    (list.is_named_like_table && known.header.is_some())
-        || known.with_any_header(&list.start, &COLUMNS, is_header).is_some()
+    known.with_any_header(start, &COLUMNS, is_header).is_some()
+}
+
+/// Returns whether each line of a list could be a key with its count.
+pub fn could_be_table(start: &[u8]) -> bool {
+    known_shape(start).fits
 }
 
 fn known_shape(start: &[u8]) -> Shape {

@@ -14,8 +14,8 @@ use crate::support::files::lookalike::{Lookalike, is_wide_separator};
 use crate::support::files::table::{Header, Row, TableError, whole_number};
 use engine::base::tr;
 use engine::redis_output::unquote;
-pub use header::is_table;
-use header::{detect_shape, key_column};
+use header::key_column;
+pub use header::{could_be_table, detect_shape, has_header};
 use notes::{OddRows, header_notes};
 
 /// Known column names: key, count and bytes, followed by the columns that identify the output of
@@ -130,12 +130,6 @@ pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, In
     if let Some(header) = header {
         columns.key = Some(key_column(&shape, header, &start)?);
         counted.notes.extend(header_notes(&header.names, &columns));
-    } else if shape.separator != b',' {
-        let by = shape.separator.escape_ascii();
-        counted.notes.push(tr!(
-            "read as key, count and bytes, separated by '{by}'",
-            "按键、数量和字节数三列读取，分隔符为 '{by}'"
-        ));
     }
     let mut counter =
         RowCounter { columns, has_header: header.is_some(), counted, odd_rows: OddRows::default() };
@@ -176,8 +170,8 @@ impl RowCounter {
             key.to_mut().push(row.separator);
             key.to_mut().extend_from_slice(part);
         }
-        let keys = parse_number_cell(row, self.columns.count)?;
-        let bytes = parse_number_cell(row, self.columns.bytes.map(|at| at + extra_cells))?;
+        let keys = self.parse_amount(row, self.columns.count)?;
+        let bytes = self.parse_amount(row, self.columns.bytes.map(|at| at + extra_cells))?;
         if is_total(&row.text(key_column), keys, bytes, &self.counted) {
             self.odd_rows.totals.push(row.line);
             return Ok(());
@@ -201,6 +195,26 @@ impl RowCounter {
         let bytes = bytes.unwrap_or((key.len() as u64).saturating_mul(keys));
         self.counted.add(&key, Load { keys, bytes });
         Ok(())
+    }
+
+    /// Parses a count or a size. Without a header, the column may well be something else.
+    fn parse_amount(
+        &self,
+        row: &Row<'_>,
+        column: Option<usize>,
+    ) -> Result<Option<u64>, TableError> {
+        match parse_number_cell(row, column) {
+            Err(TableError::Line { line, what }) if !self.has_header => {
+                let what = tr!(
+                    "{what}. Without a header, the columns are key, count and bytes: add one that \
+                     names a column `key`; --raw treats each line as a key",
+                    "{what}。没有表头时，各列依次为键、数量和字节数：请加上表头，把键所在的列命名为 \
+                     `key`；--raw 会把每一行当作一个键"
+                );
+                Err(TableError::Line { line, what })
+            }
+            parsed => parsed,
+        }
     }
 
     /// Returns the key that a cell stands for. Its slot tells the escapes of this release from

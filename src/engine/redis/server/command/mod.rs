@@ -333,7 +333,7 @@ pub fn find(words: &[Bytes]) -> Option<ResolvedCommand> {
 }
 
 /// Returns whether `words` (the argument count, including the command name) satisfies `arity`.
-pub(crate) fn arity_ok(arity: i32, words: usize) -> bool {
+pub fn arity_ok(arity: i32, words: usize) -> bool {
     let n = words as i32;
     if arity >= 0 { n == arity } else { n >= -arity }
 }
