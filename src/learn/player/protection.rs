@@ -34,7 +34,8 @@ impl Judgement {
     /// successor, and the drill that finds none is by far the longest.
     fn lasting_prospects(&self, w: &World) -> Vec<Prospect> {
         let mut prospects = self.prospects.clone();
-        let has_changed = last_change_after(w, self.at).is_some();
+        let has_new_step = w.step_times().any(|(at, _)| self.at < at && at <= w.now());
+        let has_changed = has_new_step || last_change_after(w, self.at).is_some();
         prospects.retain(|it| it.readiness == Readiness::NoRecovery && !has_changed);
         prospects
     }

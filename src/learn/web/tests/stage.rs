@@ -5,9 +5,9 @@ use std::ops::RangeInclusive;
 
 use serde_json::{Value, json};
 
-use super::{ask, finish, items, open};
+use super::{ask, finish, items, open, see, source};
 use crate::learn::web::Session;
-use engine::base::{Dur, Id, SimTime};
+use engine::base::{Dur, Id, Lang, SimTime};
 use engine::trace::text::packet_kind;
 use engine::trace::{HostId, Level};
 use engine::world::World;
@@ -239,5 +239,22 @@ fn watching_changes_no_digest() {
         let mut world = unwatched(&session);
         world.run_until(watched.now());
         assert_eq!(watched.trace.digest, world.trace.digest, "{name}");
+    }
+}
+
+#[test]
+fn a_master_is_unprotected_until_its_replica_is_back() {
+    let text = r#"
+        title = "A replica comes back"
+        end = "20s"
+        cluster = { form = "settled", config = { cluster-node-timeout = 1000 } }
+        step = [{ at = "1s", do.kill = "n4" }, { at = "10s", do.start = "n4" }]
+    "#;
+    let source = source(&json!({"text": text})).expect("a scenario");
+    let mut session = Session::open(source, None, Lang::En).expect("it opens");
+    finish(&mut session);
+    for (seconds, is_marked) in [(4, true), (6, true), (9, true), (19, false), (6, true)] {
+        let shards = see(&mut session, Dur::secs(seconds).0)["stage"]["shards"].to_string();
+        assert_eq!(shards.contains("unprotected"), is_marked, "{seconds} s: {shards}");
     }
 }
