@@ -257,11 +257,10 @@ fn is_one_bare_cell(row: &Row<'_>) -> bool {
     row.width() == 1 && !row.quoted
 }
 
-/// Returns whether the only cell of a row seems to have columns between bars or spaces.
+/// Returns whether the only cell of a row may be a title, or have columns between bars or spaces.
 fn has_other_columns(row: &Row<'_>) -> bool {
     let cell = row.text(0);
-    let is_number = |word: &str| word.starts_with(char::is_numeric);
-    cell.contains(['|', '│', '｜']) || cell.split_whitespace().skip(1).any(is_number)
+    cell.contains(['|', '│', '｜']) || cell.split_whitespace().nth(1).is_some()
 }
 
 /// Rejects a short row in which another separator precedes a number, as in `user:2，1，5600`.
