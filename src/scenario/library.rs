@@ -66,7 +66,7 @@ const FILES: &[(&str, &str)] = files! {
         "replaced-target-returns.toml" "replaced-importer-returns.toml" "oldest-data-wins.toml"
         "reset-keeps-old-master.toml" "coordinated-pause.toml" "phantom-replica.toml"
         "earlier-election.toml" "demotion-first.toml" "fix-deletes-keys.toml"
-        "fail-after-loading.toml" "last-slots.toml";
+        "fail-after-loading.toml" "last-slots.toml" "import-loses-keys.toml";
     "lessons/conf":
         "26379.conf" "26380.conf" "26381.conf" "7000.conf" "7001.conf" "7002.conf" "7003.conf" "7004.conf"
         "7005.conf";

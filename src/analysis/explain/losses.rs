@@ -66,6 +66,11 @@ pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<Strin
     };
     Some(if losses.iter().all(|lost| lost.is_wiped) {
         tr!("The data of {masters} was wiped ({size}).", "{masters} 的数据被清空（{size}）。")
+    } else if losses.iter().all(|lost| lost.is_left_behind) {
+        tr!(
+            "Slots moved to {masters} without their data ({size}).",
+            "槽迁到了 {masters}，其中的数据却丢失了（{size}）。"
+        )
     } else {
         tr!("The data of {masters} was rolled back ({size}).", "{masters} 的数据被回滚（{size}）。")
     })

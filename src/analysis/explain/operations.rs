@@ -4,7 +4,7 @@ use super::causes::shorten_command;
 use super::episodes::since_formed;
 use super::outage::names;
 use crate::analysis::account::operations::{
-    Failure, Operation, OperationKind, Operations, ShutdownTimeout,
+    Failure, Operation, OperationKind, Operations, Progress, ShutdownTimeout,
 };
 use crate::support::report::counted;
 use engine::base::tr;
@@ -33,7 +33,8 @@ pub(crate) fn unfinished(
         unfinished = operations.unforeseen_failures(outcome);
         // A note already names the steps that have hit a node which was down.
         unfinished.retain(|operation| operation.failure() != Some(&Failure::NotRunning));
-        unfinished.extend(operations.all.iter().filter(|operation| operation.is_running()));
+        let is_unfinished = |it: &&Operation| it.is_running() || has_dropped_keys(it);
+        unfinished.extend(operations.all.iter().filter(is_unfinished));
     }
     let mut groups = group_alike(unfinished);
     // If there is no room for all, a reshard matters more than a mistyped command.
@@ -49,6 +50,12 @@ pub(crate) fn unfinished(
     }
     sentences.extend(shutdown_sentence(w, &operations.shutdown_timeouts));
     (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+}
+
+/// Returns whether a migration is done although its target has rejected a part of it.
+fn has_dropped_keys(operation: &Operation) -> bool {
+    operation.progress == Progress::Done
+        && operation.rejection.as_ref().is_some_and(|rejection| rejection.is_ignored)
 }
 
 /// Groups the repetitions of a command that have the same outcome, also on other nodes.
@@ -90,8 +97,17 @@ fn group_sentence(w: &World, group: &[&Operation]) -> String {
                 tr!("{name} failed at {at}: {why}.", "{name} 在 {at} 时失败：{why}。")
             }
         }
-        None => running_sentence(w, first, &name),
+        None if first.is_running() => running_sentence(w, first, &name),
+        None => tr!("{name} completed despite errors.", "{name} 出了错，却照常完成。"),
     }];
+    if let Some(rejection) = &first.rejection {
+        let target = w.names.host_name(rejection.target);
+        let error = quoted(&rejection.error);
+        sentences.push(tr!(
+            "{target} rejected the imported data: {error}.",
+            "{target} 拒绝写入迁来的数据：{error}。"
+        ));
+    }
     if let Some(Failure::Unconfirmed(_)) = first.failure() {
         sentences.push(tr!(
             "Nobody answered this question: add `--cluster-yes`.",

@@ -349,7 +349,6 @@ pub(super) const NEW_DEFAULTS: &[NewDefault] = &[
     NewDefault { directive: "lazyfree-lazy-expire", since: "Valkey 8.0", value: "yes" },
     NewDefault { directive: "lazyfree-lazy-server-del", since: "Valkey 8.0", value: "yes" },
     NewDefault { directive: "lazyfree-lazy-user-del", since: "Valkey 8.0", value: "yes" },
-    NewDefault { directive: "lazyfree-lazy-user-flush", since: "Valkey 8.0", value: "yes" },
     NewDefault { directive: "syslog-ident", since: "Valkey 8.0", value: "valkey" },
 ];
 

@@ -346,6 +346,8 @@ directives! {
             "A replica answers while its link to the master is down.";
         "replica-lazy-flush" | "slave-lazy-flush" => replica_lazy_flush: bool, YES_NO, "no", RUNTIME,
             "Free the old data in the background before a full synchronization is loaded.";
+        "lazyfree-lazy-user-flush" => lazyfree_lazy_user_flush: bool, YES_NO, "no", RUNTIME,
+            "FLUSHALL and FLUSHDB free the data in the background, as with ASYNC.";
         "replica-ignore-disk-write-errors" => replica_ignore_disk_write_errors: bool, YES_NO, "no", RUNTIME,
             "A replica goes on when it cannot write to its own disk, instead of stopping.";
         "repl-ping-replica-period" | "repl-ping-slave-period" => repl_ping_replica_period: u32, int(1, INT).unit(Unit::Seconds), "10", RUNTIME,
@@ -457,7 +459,6 @@ directives! {
         "lazyfree-lazy-expire" => YES_NO, "no", RUNTIME, "Free expired keys in the background.";
         "lazyfree-lazy-server-del" => YES_NO, "no", RUNTIME, "Free keys that a command overwrites in the background.";
         "lazyfree-lazy-user-del" => YES_NO, "no", RUNTIME, "Make DEL free in the background.";
-        "lazyfree-lazy-user-flush" => YES_NO, "no", RUNTIME, "Make FLUSHALL and FLUSHDB free in the background.";
         "lfu-decay-time" => int(0, INT), "1", RUNTIME, "Minutes until the counter of frequent use shrinks.";
         "lfu-log-factor" => int(0, INT), "10", RUNTIME, "How slowly the counter of frequent use grows.";
         "list-compress-depth" => int(0, INT), "0", RUNTIME, "Nodes at each end of a list that stay uncompressed.";
@@ -522,5 +523,10 @@ directives! {
 }
 
 /// Directives that have a typed field, and whose defaults depend on the version.
-pub(super) const VERSIONED_DEFAULTS: [&str; 4] =
-    ["acl-pubsub-default", "repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];
+pub(super) const VERSIONED_DEFAULTS: [&str; 5] = [
+    "acl-pubsub-default",
+    "lazyfree-lazy-user-flush",
+    "repl-backlog-size",
+    "repl-diskless-sync",
+    "replica-lazy-flush",
+];

@@ -357,7 +357,7 @@ pub enum Fact {
     SlotMoveStreams { to: NodeId },
     /// Almost all data has been sent. Writes are paused until the other node owns the slots.
     SlotMovePauses { to: NodeId },
-    /// The target node has received all the data and takes over the slots with a new epoch.
+    /// The source has sent everything, and the target takes over the slots with a new epoch.
     SlotMoveTaken { slots: Arc<str>, from: NodeId },
     /// The old owner learned that `to` owns the slots. `ms` is how long writes were paused, and
     /// `keys` is the number of keys that were migrated.
@@ -366,6 +366,8 @@ pub enum Fact {
     SlotMoveFailed { slots: Arc<str>, why: Arc<str> },
     /// This node has given up an import, and will not retry it. Occurs only in Redis.
     ImportCancelled { slots: Arc<str>, why: Arc<str> },
+    /// This node has rejected a command from the source of an import.
+    ImportRejected { error: Arc<str> },
     /// Any other log line: most are about a migration.
     SlotMoveLog { text: Arc<str>, warning: bool },
 

@@ -498,8 +498,8 @@ facts! { names, lang;
         "pauses writes until {to} has the slots", "暂停写入，直到 {to} 接管这些槽"
         [to = names.nick(*to)];
     SlotMoveTaken { slots, from } => Headline Role,
-        "has all keys of slots {slots}, and takes them from {from} without a vote",
-        "已有槽 {slots} 的全部键，无需投票就从 {from} 接管" [from = names.nick(*from)];
+        "has imported slots {slots}, and takes them from {from} without a vote",
+        "已导入槽 {slots}，无需投票就从 {from} 接管" [from = names.nick(*from)];
     SlotMoveDone { to, ms, keys } => Headline Role,
         "learns that {to} owns the slots now, and deletes its {keys}; writes were paused for \
          {ms} ms",
@@ -510,6 +510,8 @@ facts! { names, lang;
         [why = first_line(why)];
     ImportCancelled { slots, why } => Account Role,
         "gives up the import of slots {slots}: {why}", "不再导入槽 {slots}：{why}";
+    ImportRejected { error } => Account Role,
+        "rejects an imported command: {error}", "拒绝执行迁入的命令：{error}";
     SlotMoveLog { text, warning } => Notice Role,
         log_by (if *warning { LogLevel::Warning } else { LogLevel::Notice }, text.to_string()),
         "notes: {text}", "记录：{text}" [text = first_line(text)];

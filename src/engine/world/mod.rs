@@ -88,7 +88,7 @@ pub struct World {
     stream_seed: u64,
     // Copies of parts of the plan.
     boot_model: Quantiles,
-    declared: Declared,
+    pub(crate) declared: Declared,
 
     // Time and events.
     now: SimTime,

@@ -110,6 +110,53 @@ expect.key = { node = "n4", name = "bar" }
     differs(CLUSTER, "promotion.deletes-foreign-keys", ["yes", "no"], &format!("{LOST}{steps}"));
 }
 
+/// Steps that give n2 a setting, and then move a slot with one key to it.
+fn import_with(setting: &str) -> String {
+    format!(
+        r#"
+[[step]]
+at = "1s"
+do.command = {{ node = "n1", run = "SET bar v" }}
+[[step]]
+at = "2s"
+do.command = {{ node = "n2", run = "CONFIG SET {setting}" }}
+[[step]]
+at = "3s"
+do.command = {{ node = "n1", run = "CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE {{n2.id}}" }}
+[[step]]
+at = "5s"
+expect.key = {{ node = "n1", name = "bar", value = "v" }}
+"#
+    )
+}
+
+#[test]
+fn the_source_keeps_a_key_that_its_target_has_no_replicas_or_no_memory_for() {
+    let valkey = format!("{CLUSTER}version = \"valkey-9.1\"\n");
+    let no_replicas = import_with("min-replicas-to-write 2");
+    differs(&valkey, "slot-migration.rejection-fails", ["yes", "no"], &no_replicas);
+    differs(&valkey, "slot-migration.checks-memory", ["yes", "no"], &import_with("maxmemory 1"));
+}
+
+#[test]
+fn a_flush_blocks_its_client_or_the_server() {
+    let steps = r#"
+[data]
+size = "1gb"
+keys = 10000000
+[[step]]
+at = "1s"
+do.command = { node = "n1", run = "FLUSHALL" }
+[[step]]
+at = "2s"
+do.command = { node = "n1", run = "SET k v" }
+[[step]]
+at = "3s"
+expect.key = { node = "n1", name = "k", value = "v" }
+"#;
+    differs(PAIR, "flush.in-background", ["yes", "no"], steps);
+}
+
 #[test]
 fn unset_directives_have_the_defaults_of_the_version() {
     let steps = |name: &str, value: &str| {
@@ -127,6 +174,8 @@ expect.reply = {{ node = "n1", contains = '"{value}"' }}
     differs(PAIR, "repl.backlog", ["10", "1"], &steps("repl-backlog-size", "10485760"));
     differs(PAIR, "repl.diskless-default", ["no", "yes"], &steps("repl-diskless-sync", "no"));
     differs(PAIR, "repl.lazy-flush-default", ["yes", "no"], &steps("replica-lazy-flush", "yes"));
+    let user_flush = steps("lazyfree-lazy-user-flush", "yes");
+    differs(PAIR, "repl.lazy-flush-default", ["yes", "no"], &user_flush);
     let set = PAIR.replace("save", "repl-backlog-size = \"1mb\", save");
     assert!(holds(&set, "repl.backlog", "10", &steps("repl-backlog-size", "1048576")));
 }

@@ -99,6 +99,11 @@ fn commands_to_sentinels_have_side_effects() {
 }
 
 #[test]
+fn an_import_goes_on_without_the_keys_that_its_target_rejects() {
+    assert_shows("import-loses-keys", &[]);
+}
+
+#[test]
 fn fix_loses_keys_where_a_new_epoch_is_broadcast() {
     assert_shows("fix-deletes-keys", &[]);
     let text = include_str!("../../../scenarios/regressions/fix-deletes-keys.toml")

@@ -24,6 +24,7 @@ const DEFECTS: &[(&str, &str, &str)] = &[
     ("A replaced migration target returns in Valkey", "replaced-target-returns", "returns-by-vote violated"),
     ("A replaced migration target returns in Redis", "replaced-importer-returns", "returns-by-vote violated"),
     ("Migrated slots go back to their old shard", "moved-slots-return", "moved-slots-stay violated"),
+    ("An atomic migration loses all its keys", "import-loses-keys", AS_EXPECTED),
     ("A replica is promoted with another shard's data", "other-shards-data", "promoted-has-data violated"),
     ("A sentinel selects a replica without data", "chosen-without-data", "chosen-has-data violated"),
     ("Two masters give up a slot to each other", "given-up.toml", "slot 5410 has no owner"),

@@ -5,6 +5,8 @@
 mod buffers;
 mod experiments;
 mod failures;
+mod flushes;
+mod imports;
 mod listed_defects;
 mod outages;
 mod same_logs;

@@ -12,7 +12,7 @@
 use toml::Table;
 
 use super::{Folder, server_of};
-use crate::support::program::{output, program};
+use crate::support::program::{Output, output, program};
 
 pub const VERSIONS: [&str; 3] = ["redis-7.0", "redis-8.8", "valkey-9.1"];
 
@@ -89,8 +89,12 @@ impl Story {
         holds(versions, &self.scenario());
     }
 
-    pub fn holds_on_the_model(&self, version: &str) {
-        holds_on_the_model(version, &self.scenario());
+    pub fn holds_on_the_model(&self, version: &str) -> Output {
+        holds_on_the_model(version, &self.scenario())
+    }
+
+    pub fn holds_on_the_server(&self, version: &str) -> Output {
+        holds_on_the_server(version, &self.scenario())
     }
 
     fn deployment(&mut self) -> &mut Table {
@@ -103,17 +107,23 @@ impl Story {
 pub fn holds(versions: &[&str], scenario: &str) {
     for version in versions {
         holds_on_the_model(version, scenario);
-        let server = server_of(version);
-        let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
-        assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
+        holds_on_the_server(version, scenario);
     }
 }
 
-fn holds_on_the_model(version: &str, scenario: &str) {
+fn holds_on_the_server(version: &str, scenario: &str) -> Output {
+    let server = server_of(version);
+    let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
+    assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
+    run
+}
+
+fn holds_on_the_model(version: &str, scenario: &str) -> Output {
     let folder = Folder::with(scenario);
     let mut command = program(["run", "s.toml", "-v", "--version", version]);
     let run = output(command.current_dir(folder.path(".")));
     assert_eq!(run.code, Some(0), "{version}: {}", run.text());
+    run
 }
 
 fn parse_step(line: &str) -> Table {

@@ -43,6 +43,16 @@ pub(crate) struct Operation {
     pub exit: Option<ToolExit>,
     /// `None` unless its task is to move slots.
     pub slots_moved: Option<u32>,
+    pub rejection: Option<ImportRejection>,
+}
+
+/// The first error with which the target of an atomic migration has rejected imported commands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ImportRejection {
+    pub target: HostId,
+    pub error: Arc<str>,
+    /// Whether the target has taken the slots all the same.
+    pub is_ignored: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

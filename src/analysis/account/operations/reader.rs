@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::migrations::Migrations;
 use super::work::{Work, cancels_takeover, slot_ranges};
-use super::{Failure, Operation, OperationKind, Operations, Progress};
+use super::{Failure, ImportRejection, Operation, OperationKind, Operations, Progress};
 use super::{Reply, Request, ShutdownTimeout, ToolExit};
 use crate::slot::SlotSet;
 use engine::base::{Id, SimTime};
@@ -25,6 +25,8 @@ pub(crate) struct OperationsReader {
     /// The work that is under way, by its operation.
     works: BTreeMap<usize, OpenWork>,
     migrations: Migrations,
+    /// The first error of the import that is running on each target.
+    import_errors: BTreeMap<HostId, Arc<str>>,
     /// Since when each master has been waiting for its replicas in order to shut down.
     shutdowns: BTreeMap<HostId, SimTime>,
     shutdown_timeouts: Vec<ShutdownTimeout>,
@@ -37,6 +39,7 @@ struct History {
     /// The number of slots that had moved at each time.
     slots_moved: Vec<(SimTime, u32)>,
     setbacks: Vec<(SimTime, Arc<str>)>,
+    rejections: Vec<(SimTime, ImportRejection)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,8 +89,17 @@ impl OperationsReader {
             Fact::Replied { reply } => self.receive(cause, Reply { at, text: reply.clone() }),
             Fact::FileCopied { from, to, found } => self.read_copy(event, from, to, *found),
             Fact::ToolStarted { line } => self.start_tool(event, line),
-            Fact::SlotMoveTaken { slots, .. } => self.take_slots(at, &slot_ranges(slots)),
-            Fact::SlotMoveFailed { slots, why } => self.fail_attempt(at, &slot_ranges(slots), why),
+            Fact::ImportRejected { error } => {
+                self.import_errors.entry(host).or_insert_with(|| error.clone());
+            }
+            Fact::SlotMoveTaken { slots, .. } => {
+                self.assign_import_error(event, slots);
+                self.take_slots(at, &slot_ranges(slots));
+            }
+            Fact::SlotMoveFailed { slots, why } => {
+                self.assign_import_error(event, slots);
+                self.fail_attempt(at, &slot_ranges(slots), why);
+            }
             Fact::ImportCancelled { why, .. } => self.cancel_import(event, why),
             Fact::ShutdownWaiting => _ = self.shutdowns.insert(host, at),
             Fact::ShutdownRequested => _ = self.shutdowns.remove(&host),
@@ -109,8 +121,14 @@ impl OperationsReader {
             requests: Vec::new(),
             exit: None,
             slots_moved: moves_slots.then_some(0),
+            rejection: None,
         };
-        self.histories.push(History { latest, slots_moved: Vec::new(), setbacks: Vec::new() });
+        self.histories.push(History {
+            latest,
+            slots_moved: Vec::new(),
+            setbacks: Vec::new(),
+            rejections: Vec::new(),
+        });
         self.histories.len() - 1
     }
 
@@ -239,6 +257,17 @@ impl OperationsReader {
         }
     }
 
+    /// At the end of an import, gives its error to the latest operation that asked for its slots.
+    fn assign_import_error(&mut self, end: &Event, slots: &str) {
+        let Some(error) = self.import_errors.remove(&end.host) else { return };
+        let Some(&operation) = self.migrations.waiting_for(&slot_ranges(slots)).last() else {
+            return;
+        };
+        let is_ignored = matches!(end.fact, Fact::SlotMoveTaken { .. });
+        let rejection = ImportRejection { target: end.host, error, is_ignored };
+        self.histories[operation].rejections.push((end.at, rejection));
+    }
+
     fn take_slots(&mut self, at: SimTime, slots: &SlotSet) {
         let waiting = self.migrations.waiting_for(slots);
         self.migrations.complete(slots);
@@ -283,6 +312,7 @@ impl OperationsReader {
 
     fn end_process(&mut self, event: &Event) {
         let Event { at, host, .. } = *event;
+        self.import_errors.remove(&host);
         let works = self.works.extract_if(.., |_, open| open.node == host);
         for (operation, open) in Vec::from_iter(works) {
             if open.work == Work::Shutdown && matches!(event.fact, Fact::Exited { .. }) {
@@ -328,6 +358,7 @@ impl History {
             request.reply.take_if(|reply| reply.at > time);
         }
         operation.exit.take_if(|exit| exit.at > time);
+        operation.rejection = last_at(&self.rejections, time);
         if let Some(slots) = &mut operation.slots_moved {
             *slots = last_at(&self.slots_moved, time).unwrap_or(0);
         }

@@ -187,8 +187,9 @@ impl Cause {
                 "写入后执行 WAIT 1：已被取代的主节点没有从节点，所以会失败",
             ),
             Cause::LeftBehind => localized(
-                "move every key with MIGRATE, and only then run CLUSTER SETSLOT NODE",
-                "先用 MIGRATE 迁完所有的键，再执行 CLUSTER SETSLOT NODE",
+                "move every key with MIGRATE, and only then run CLUSTER SETSLOT NODE; before an \
+                 atomic migration, make sure that its target accepts writes",
+                "先用 MIGRATE 迁完所有的键，再执行 CLUSTER SETSLOT NODE；原子迁移之前，先确认目标节点能接受写入",
             ),
             Cause::Resynced => localized(
                 "use FAILOVER instead of REPLICAOF, so that the master pauses writes and hands \

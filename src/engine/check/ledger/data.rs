@@ -8,7 +8,7 @@ use super::{Book, Cause};
 use crate::base::{Bytes, SimTime};
 use crate::redis::data::keyspace::{Databases, Object};
 use crate::slot::key_slot;
-use crate::trace::HostId;
+use crate::trace::{Fact, HostId};
 use crate::world::{World, plan::Plan};
 
 /// Data that a master has lost, or lacked when it began to serve, and that has not come back.
@@ -22,6 +22,8 @@ pub struct LostData {
     pub declared_bytes: u64,
     /// Whether the master had no data at all. Otherwise its data was rolled back.
     pub is_wiped: bool,
+    /// Whether the master has imported slots without this data.
+    pub is_left_behind: bool,
 }
 
 /// What an owner lacked of the data that its slots had.
@@ -31,7 +33,10 @@ pub(super) struct Shortfall {
     at: SimTime,
     first_slot: u16,
     lacks_declared_data: bool,
+    /// The number of slots that it has imported without their declared data.
+    empty_slots: u64,
     is_wiped: bool,
+    is_left_behind: bool,
     keys: Arc<[KeyAndValue]>,
 }
 
@@ -44,6 +49,22 @@ struct KeyAndValue {
 
 fn value_in<'a>(data: &'a Databases, database: u32, key: &[u8]) -> Option<&'a Object> {
     data.database(database)?.get(key)
+}
+
+/// Returns whether a master has taken slots in an atomic migration at this very moment.
+fn has_just_imported(w: &World, host: HostId) -> bool {
+    let mut latest = w.trace.events.iter().rev().take_while(|event| event.at >= w.now());
+    latest.any(|event| event.host == host && matches!(event.fact, Fact::SlotMoveTaken { .. }))
+}
+
+/// Returns whether this slot was imported without its declared data.
+fn has_empty_slot(data: &Databases, slot: u16) -> bool {
+    data.slots_without_ballast().is_some_and(|slots| slots.contains(slot))
+}
+
+/// Returns whether a master has no declared data, for another reason than such an import.
+fn has_lost_ballast(data: &Databases) -> bool {
+    data.ballast.bytes == 0 && data.slots_without_ballast().is_none()
 }
 
 /// Returns whether a run watches data of this kind.
@@ -59,23 +80,30 @@ fn compares_keys(plan: &Plan) -> bool {
 impl Book {
     /// Compares the data of a new owner with that of its predecessor.
     pub(super) fn compare_data(&mut self, w: &World, change: &OwnerChange) {
-        // A reshard moves the keys one by one.
-        if change.cause == Cause::LeftBehind || change.from.is_none() {
+        let (Some(_), Some(data)) = (change.from, w.db(change.to.host)) else { return };
+        let is_left_behind =
+            has_just_imported(w, change.to.host) && change.cause == Cause::LeftBehind;
+        // Any other reshard moves the keys one by one.
+        if change.cause == Cause::LeftBehind && !is_left_behind {
             return;
         }
-        let Some(data) = w.db(change.to.host) else { return };
+        let first_slot = change.slots[0];
+        let is_empty = is_left_behind && has_empty_slot(data, first_slot);
         let is_known = |it: &Shortfall| it.lacks_declared_data && change.moves(it.first_slot);
         let lacks_declared_data = w.plan.declared.bytes > 0
-            && data.ballast.bytes == 0
+            && !is_left_behind
+            && has_lost_ballast(data)
             && !self.shortfalls.iter().any(is_known);
         let keys = if compares_keys(&w.plan) { missing_keys(w, change, data) } else { Vec::new() };
-        if lacks_declared_data || !keys.is_empty() {
+        if lacks_declared_data || is_empty || !keys.is_empty() {
             self.shortfalls.push(Shortfall {
                 master: change.to.host,
                 at: change.at,
-                first_slot: change.slots[0],
+                first_slot,
                 lacks_declared_data,
-                is_wiped: lacks_declared_data || data.total_keys() == 0,
+                empty_slots: if is_empty { change.slots.len() as u64 } else { 0 },
+                is_wiped: !is_left_behind && (lacks_declared_data || data.total_keys() == 0),
+                is_left_behind,
                 keys: keys.into(),
             });
         }
@@ -87,7 +115,7 @@ impl Book {
         if w.plan.declared.bytes == 0 {
             return;
         }
-        let is_empty = |host| w.dataset(host).data.is_some_and(|data| data.ballast.bytes == 0);
+        let is_empty = |host| w.dataset(host).data.is_some_and(has_lost_ballast);
         for (owner, first_slot) in self.owners.first_slots() {
             let is_copied = || w.followers(owner.host).into_iter().any(is_empty);
             let is_known = self.shortfalls.iter().any(|it| {
@@ -99,7 +127,9 @@ impl Book {
                     at: w.now(),
                     first_slot,
                     lacks_declared_data: true,
+                    empty_slots: 0,
                     is_wiped: true,
+                    is_left_behind: false,
                     keys: Arc::default(),
                 });
             }
@@ -115,14 +145,24 @@ impl Book {
         };
         let mut all = Vec::new();
         for shortfall in &self.shortfalls {
-            let Shortfall { master, at, is_wiped, .. } = *shortfall;
+            let Shortfall { master, at, first_slot, is_wiped, is_left_behind, .. } = *shortfall;
             let keys = shortfall.keys.iter().filter(|key| !is_back(key)).count() as u64;
-            let mut lost = LostData { master, at, keys, declared_bytes: 0, is_wiped };
+            let mut lost =
+                LostData { master, at, keys, declared_bytes: 0, is_wiped, is_left_behind };
             if shortfall.lacks_declared_data
-                && data_of(shortfall.first_slot).is_none_or(|data| data.ballast.bytes == 0)
+                && data_of(first_slot).is_none_or(|data| data.ballast.bytes == 0)
             {
                 lost.keys += w.plan.declared.keys;
                 lost.declared_bytes = w.plan.declared.bytes;
+            }
+            // Only a replica of the importing master can have the data of its empty slots.
+            let last_change = self.owner_changes.iter().rfind(|change| change.moves(first_slot));
+            let is_refilled = last_change.is_some_and(|change| change.cause != Cause::LeftBehind)
+                && data_of(first_slot).is_some_and(|data| !has_empty_slot(data, first_slot));
+            if !is_refilled {
+                let (keys, bytes) = w.declared.in_slots(shortfall.empty_slots);
+                lost.keys += keys;
+                lost.declared_bytes += bytes;
             }
             if lost.keys > 0 {
                 all.push(lost);

@@ -316,6 +316,14 @@ rules! {
         "slot-migration.tells-replicas",
         "Whether a master tells its replicas which slots CLUSTER MIGRATION takes from it, so that a promoted replica deletes their keys.",
         "redis 14672: asmFinalizeMasterTask";
+    rejection_fails_import: bool = false, { "redis-8.12": true, "valkey-9.0": true },
+        "slot-migration.rejection-fails",
+        "Whether an atomic migration fails if its target rejects a command, as for `min-replicas-to-write`. Otherwise the target takes the slots without these keys, and the source deletes them.",
+        "redis 16176, valkey 1949: afterErrorReply";
+    import_checks_memory: bool = false, { "valkey-9.0": true },
+        "slot-migration.checks-memory",
+        "Whether `maxmemory` applies to the keys of an atomic migration. Otherwise the target accepts them all, and then rejects the writes of its clients.",
+        "valkey 1949: processCommand, isSafeToPerformEvictions";
     drops_foreign_keys: bool = false, { "valkey-9.0": true },
         "promotion.deletes-foreign-keys",
         "Whether a promoted replica deletes keys of slots that other nodes own. There are some if its master failed while it gave a slot away.",

@@ -41,8 +41,12 @@ rules! {
         "config.c";
     lazy_flush: bool = false, { "valkey-8.0": true },
         "repl.lazy-flush-default",
-        "Default of `replica-lazy-flush`.",
+        "Default of `replica-lazy-flush` and `lazyfree-lazy-user-flush`.",
         "valkey 913: config.c";
+    flushes_in_background: bool = false, { "redis-7.4": true },
+        "flush.in-background",
+        "Whether FLUSHALL and FLUSHDB without ASYNC block only their own client while the data is freed. Otherwise, and in a transaction or a script, they block the whole server.",
+        "redis 13167: flushCommandCommon";
     shutdown_waits: bool = false, { "redis-7.0": true },
         "shutdown.waits",
         "Whether a master pauses writes before it shuts down, and waits up to `shutdown-timeout` until its replicas have all data.",

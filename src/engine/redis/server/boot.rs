@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use super::flush::LazyFree;
 use super::migrate::Sockets;
 use super::persist::Persist;
 use super::stats::Stats;
@@ -22,6 +23,7 @@ pub(crate) fn set_defaults(conf: &mut Arc<Config>, release: Release, rules: &Rep
     let channels = if conf.grants_all_channels(release) { "allchannels" } else { "resetchannels" };
     for (name, value) in [
         ("acl-pubsub-default", channels),
+        ("lazyfree-lazy-user-flush", yes_no(rules.lazy_flush)),
         ("repl-backlog-size", &*backlog.to_string()),
         ("repl-diskless-sync", yes_no(rules.diskless)),
         ("replica-lazy-flush", yes_no(rules.lazy_flush)),
@@ -68,6 +70,7 @@ impl Server {
             rewritten: None,
             force_propagation: false,
             in_exec: false,
+            lazy_free: LazyFree::default(),
             began_out_of_memory: false,
             active_expire_disabled: false,
             expire_cursors: BTreeMap::new(),

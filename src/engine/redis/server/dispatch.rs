@@ -34,6 +34,8 @@ struct Sender {
     conn: ConnId,
     in_multi: bool,
     authenticated: bool,
+    /// Whether it is the source of slots that this node imports.
+    is_import: bool,
 }
 
 /// An error quotes at most this many bytes of a request's name, and of its arguments.
@@ -109,7 +111,8 @@ impl Server {
         let found =
             known.and_then(|args| find(args)).filter(|found| found.exists_in(cx.rules.version));
         let effects = cx.out.len();
-        let dispatch = self.process(cx, conn, found, args, sent);
+        let sender = self.begin_command(cx, conn, found);
+        let dispatch = self.process(cx, sender, found, args, sent);
         let offset = self.repl.offset;
         if let Some(client) = self.client_mut(conn) {
             if matches!(dispatch, Dispatch::Ran(_)) {
@@ -125,6 +128,13 @@ impl Server {
             }
         }
         match dispatch {
+            Dispatch::Answer(value) | Dispatch::Ran(Some(value)) if sender.is_import => {
+                if let Value::Error(error) = &value {
+                    self.stats.count_error(error);
+                    let name = found.map_or_else(|| "<unknown>".into(), |found| found.full_name());
+                    self.handle_import_error(cx, conn, &name, args, error);
+                }
+            }
             Dispatch::Answer(value) | Dispatch::Ran(Some(value)) => self.reply(cx, conn, value),
             Dispatch::Ran(None) | Dispatch::Postponed => {}
         }
@@ -178,12 +188,12 @@ impl Server {
     fn process(
         &mut self,
         cx: &mut Cx<'_>,
-        conn: ConnId,
+        sender: Sender,
         found: Option<ResolvedCommand>,
         args: &Command,
         sent: &Command,
     ) -> Dispatch {
-        let sender = self.begin_command(cx, conn, found);
+        let conn = sender.conn;
         let Some(found) = found else {
             let error = unknown_command(cx, &self.sessions.access.renamed, sent);
             return self.reject(conn, None, error);
@@ -199,7 +209,8 @@ impl Server {
         };
         let own_flags = self.effective_flags(cx, &found, args);
         let flags = CombinedFlags::single(own_flags).with_queued(transaction);
-        if (!spec.keys.is_empty() || transaction.is_some()) && !self.can_skip_redirect(spec, args) {
+        let has_keys = !spec.keys.is_empty() || transaction.is_some();
+        if has_keys && !sender.is_import && !self.can_skip_redirect(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
             let queue = transaction.map_or(&[][..], |transaction| &transaction.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
@@ -211,7 +222,7 @@ impl Server {
         if let Some(error) = self.execution_error(cx, sender, &found, flags) {
             return self.reject(conn, Some(spec), error);
         }
-        if self.is_paused(cx.now.ms()) && self.must_postpone(cx.now.ms(), conn, flags) {
+        if self.is_paused(cx.now.ms()) && self.must_postpone(cx.now.ms(), sender, flags) {
             self.postpone(conn, sent);
             return Dispatch::Postponed;
         }
@@ -220,6 +231,9 @@ impl Server {
         {
             self.queue_command(conn, found, args, own_flags);
             return Dispatch::Answer(Value::status("QUEUED"));
+        }
+        if sender.is_import {
+            return Dispatch::Ran(self.call_imported(cx, conn, spec, args));
         }
         let reply = self.call(cx, Caller { conn, is_master: false }, spec, args);
         if self.migration.is_none() {
@@ -240,16 +254,17 @@ impl Server {
         conn: ConnId,
         found: Option<ResolvedCommand>,
     ) -> Sender {
+        let is_import = self.slot_migrations.imports_over(conn);
         let Some(client) = self.client_mut(conn) else {
             self.db.select(0);
-            return Sender { conn, in_multi: false, authenticated: true };
+            return Sender { conn, in_multi: false, authenticated: true, is_import };
         };
         client.last_io = cx.now.unix();
         client.last_command = found;
         let Client { db, authenticated, .. } = *client;
         let in_multi = client.multi.is_some();
         self.db.select(db);
-        Sender { conn, in_multi, authenticated }
+        Sender { conn, in_multi, authenticated, is_import }
     }
 
     /// Returns the error if the request is malformed, or if this client may not send it.
@@ -327,19 +342,22 @@ impl Server {
     /// connection.
     fn execution_error(
         &mut self,
-        cx: &Cx<'_>,
+        cx: &mut Cx<'_>,
         sender: Sender,
         found: &ResolvedCommand,
         flags: CombinedFlags,
     ) -> Option<Value> {
         let spec = found.spec;
         if self.conf.maxmemory != 0
+            && (!sender.is_import || cx.rules.cluster.import_checks_memory)
             && self.lacks_memory_for(cx.now.ms(), spec, flags, sender.in_multi)
         {
             return Some(Value::error(OOM));
         }
+        // An import must be obeyed like a master: the process either exits or goes on.
         if (flags.has(CommandFlags::WRITE) || spec.name == "ping")
             && let Some(error) = self.disk_error()
+            && (!sender.is_import || self.handle_replica_disk_error(cx))
         {
             return Some(Value::error(error));
         }
@@ -384,11 +402,13 @@ impl Server {
     /// Returns whether the command must be postponed because clients are paused.
     ///
     /// redis: processCommand @7.0.15
-    fn must_postpone(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
+    fn must_postpone(&self, now_ms: u64, sender: Sender, flags: CombinedFlags) -> bool {
         let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
-        let replicates = flags.has(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
+        // On an import's connection, CLUSTER SYNCSLOTS is replicated too.
+        let replicates =
+            sender.is_import || flags.has(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
         let waits = replicates || (asked && self.sessions.client_pause.all);
-        waits && !self.repl.replicas.iter().any(|replica| replica.conn == conn)
+        waits && !self.repl.replicas.iter().any(|replica| replica.conn == sender.conn)
     }
 
     /// Returns the error if the server, in its current state, must refuse a command with these
@@ -438,7 +458,7 @@ impl Server {
         None
     }
 
-    fn lacks_good_replicas(&self) -> bool {
+    pub(super) fn lacks_good_replicas(&self) -> bool {
         self.conf.min_replicas_max_lag > 0
             && self.good_replicas < self.conf.min_replicas_to_write as usize
     }

@@ -127,7 +127,11 @@ impl Server {
         if self.slot_migrations.in_progress {
             self.end_jobs_turn(cx);
         }
-        if self.repl.is_connected() && self.repl.has_buffered_stream() && !self.has_pause() {
+        if self.repl.is_connected()
+            && self.repl.has_buffered_stream()
+            && !self.has_pause()
+            && !self.lazy_free.blocks_master()
+        {
             let postponed = self.repl.take_buffered_stream();
             self.apply_from_master(cx, postponed);
         }

@@ -12,7 +12,7 @@ impl Server {
     /// Returns the bytes that INFO reports as `used_memory`: keys, values and the backlog.
     pub fn used_memory(&self) -> u64 {
         let (_, data) = self.db.keys_and_bytes();
-        data + self.backlog_memory()
+        data + self.imported_declared_bytes() + self.backlog_memory()
     }
 
     /// Returns what the data counts towards the simulator's own limit.

@@ -13,6 +13,7 @@ pub mod dispatch;
 mod early_packets;
 mod event_loop;
 mod failover;
+pub(crate) mod flush;
 mod idle;
 pub(crate) mod memory;
 mod migrate;
@@ -35,13 +36,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use self::early_packets::EarlyPacket;
+use self::flush::{FREED, LazyFree};
 use self::idle::Duty;
 pub use self::idle::IdleRuns;
 use self::migrate::{MIGRATE_TAG, Migration, Sockets};
 pub use self::sessions::{Client, Sessions};
 use self::slot_migration::{SLOTS_TAG, SlotMigrations};
 use self::{persist::Persist, shutdown::Shutdown, stats::Stats};
-use super::bus::{Bus, links::LinkTag, packet::Packet, receive::Link};
+use super::bus::{Bus, links::LinkTag, packet::Kind, packet::Packet, receive::Link};
 use super::repl::replica::MASTER_TAG;
 use super::repl::{LinkState, Repl};
 use super::{Addr, Cx, Effect, Input, Message, Timer};
@@ -117,6 +119,7 @@ pub struct Server {
     /// The random number generator for RANDOMKEY, SPOP and similar commands.
     pub(crate) random: crate::base::Rng,
     migrate_sockets: Sockets,
+    lazy_free: LazyFree,
     shutdown: Option<Shutdown>,
     /// redis: redisServer shutdown_asap @7.0.15
     has_sigterm: bool,
@@ -207,6 +210,7 @@ impl Server {
             }
             Input::Timer(Timer::FsyncDone) => self.fsync_done(cx),
             Input::Timer(TAKE_BALLAST) => self.take_ballast(cx),
+            Input::Timer(FREED) => self.end_lazy_free(cx),
             Input::Timer(Timer::Cron | Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
             Input::Accepted { conn, bus: true, peer, .. } => {
                 cx.tag(conn, LinkTag::Stranger.pack());
@@ -263,6 +267,10 @@ impl Server {
         if let Some(early) = &mut self.early_packets {
             early.push(EarlyPacket { conn, packet: packet.clone(), cause: cx.cause });
         } else if let Some(tag) = LinkTag::unpack(tag) {
+            // The offset that the bus replies with must include the end of the migration.
+            if self.slot_migrations.in_progress && packet.kind == Kind::MfStart {
+                self.cancel_task(cx, "manual failover");
+            }
             self.with_bus(cx, |bus, cx, host| bus.receive(cx, host, Link { conn, tag }, packet));
         }
     }

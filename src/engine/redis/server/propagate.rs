@@ -66,7 +66,7 @@ impl Server {
             Apply::Nothing => {}
             Apply::Commands(commands) => {
                 for (end, command) in commands {
-                    if self.repl.has_buffered_stream() || self.is_paused_for(&command) {
+                    if self.repl.has_buffered_stream() || self.must_wait(&command) {
                         self.repl.buffer_stream(end, command);
                     } else if end > self.repl.reploff {
                         self.apply_stream_command(cx, &command);
@@ -100,10 +100,11 @@ impl Server {
     /// other.
     ///
     /// redis: processCommand @7.0.15
-    fn is_paused_for(&self, command: &Command) -> bool {
+    fn must_wait(&self, command: &Command) -> bool {
         let writes = |spec: &Spec| spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
-        self.has_pause()
-            && (self.sessions.client_pause.all || lookup(&command[0]).is_some_and(writes))
+        let is_paused = self.has_pause()
+            && (self.sessions.client_pause.all || lookup(&command[0]).is_some_and(writes));
+        is_paused || self.lazy_free.blocks_master()
     }
 
     /// Handles a command from the replication stream.
@@ -164,6 +165,11 @@ impl Server {
         let error = error.as_str().unwrap_or_default();
         let error = error.strip_prefix("ERR ").map_or(format!("-{error}"), String::from);
         cx.emit(Fact::ReplicatedCommandFailed { command: command.into(), error: error.into() });
+        self.panic_if_configured(cx, command);
+    }
+
+    /// Exits after an error of a master's command, if `propagation-error-behavior` asks for that.
+    pub(super) fn panic_if_configured(&self, cx: &mut Cx<'_>, command: &str) {
         if self.conf.replica_read_only
             && self.conf.propagation_error_behavior != PropagationError::Ignore
         {

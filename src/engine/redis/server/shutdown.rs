@@ -84,6 +84,7 @@ impl Server {
         // Data that is half loaded must not replace the dump.
         options.save &= self.persist.loading.is_none();
         cx.emit(Fact::ShutdownRequested);
+        self.cancel_task(cx, "server shutdown");
         let timeout = u64::from(self.conf.shutdown_timeout) * 1000;
         let waits = timeout > 0 && !options.now && cx.rules.replication.shutdown_waits;
         let deadline_ms = cx.now.ms() + timeout;

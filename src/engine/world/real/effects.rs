@@ -3,9 +3,15 @@
 use super::{MishapKind, UPTIME, files};
 use crate::base::{Dur, Id as _, SimTime};
 use crate::real_server::wire::{NEVER, Note};
-use crate::redis::{Effect, Timer};
+use crate::redis::server::flush::FlushWait;
+use crate::redis::{Effect, Timer, request::Command};
 use crate::trace::{ConnId, Fact, FactId, HostId};
 use crate::world::{World, host::Program, turn::context};
+
+fn is_flush(request: &Command) -> bool {
+    let names: [&[u8]; 2] = [b"FLUSHALL", b"FLUSHDB"];
+    request.first().is_some_and(|word| names.iter().any(|name| word.eq_ignore_ascii_case(name)))
+}
 
 impl World {
     /// Turns the notes of a process into effects. Returns the connections on which it has turned
@@ -18,6 +24,7 @@ impl World {
     ) -> Vec<ConnId> {
         let mut without_delay = Vec::new();
         let mut busy_until = self.now;
+        let first_effect = self.outbox.len();
         for note in notes {
             let mut busy = Dur::ZERO;
             match note {
@@ -40,7 +47,13 @@ impl World {
                     self.schedule_writeback(host);
                 }
                 Note::Opened { .. } | Note::Appending { .. } | Note::Synced { .. } => {}
-                note => self.pass_to_network(host, note, cause),
+                note => {
+                    // The process may have written to its replicas before the reply.
+                    if let Some(time) = self.pass_to_network(host, note, cause) {
+                        self.outbox.insert(first_effect, Effect::Busy(time));
+                        busy_until += time;
+                    }
+                }
             }
             if busy > Dur::ZERO {
                 // What the process has written so far is already on its way.
@@ -51,9 +64,11 @@ impl World {
         without_delay
     }
 
-    fn pass_to_network(&mut self, host: HostId, note: Note, cause: FactId) {
+    /// Returns how long the process was blocked, if it has replied to a flush of declared data.
+    fn pass_to_network(&mut self, host: HostId, note: Note, cause: FactId) -> Option<Dur> {
         let h = &mut self.hosts[host];
-        let Some(process) = h.real.as_mut().and_then(|real| real.process.as_mut()) else { return };
+        let process = h.real.as_mut()?.process.as_mut()?;
+        let mut flush_time = None;
         let mut cx = context!(self, host, h);
         cx.cause = cause;
         let mut has_changed_silently = false;
@@ -63,6 +78,14 @@ impl World {
             }
             if !reply.is_error() {
                 process.writes.note_command(request, reply);
+                if is_flush(request)
+                    && reply.as_str() == Some("OK")
+                    && std::mem::take(&mut process.holds_data)
+                    && FlushWait::of(&request[1..], &process.conf, cx.rules)
+                        == Some(FlushWait::Everybody)
+                {
+                    flush_time = Some(cx.machine.flush(cx.declared.keys));
+                }
                 has_changed_silently |=
                     files::follow_config(&mut process.conf, &mut h.disk.conf, request);
             }
@@ -70,6 +93,7 @@ impl World {
         if has_changed_silently {
             self.portray(host);
         }
+        flush_time
     }
 
     /// The process sleeps in the kernel as the model does between two runs of its cron.

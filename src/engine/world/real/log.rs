@@ -141,7 +141,7 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
         return fields.contains(" flags=S").then_some(Fact::ReplicaOverfull { addr });
     }
     if line.role == MASTER_ROLE
-        && let Some(fact) = failed_move(line.text)
+        && let Some(fact) = failed_move(line.text).or_else(|| rejected_import(line.text))
     {
         return Some(fact);
     }
@@ -153,6 +153,13 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
     let (_, rest) = line.text.split_once("slots: ")?;
     let slots = rest.split('}').next()?;
     Some(Fact::SlotMoveTaken { slots: slots.into(), from: NodeId::NONE })
+}
+
+/// Reads the line about a command that the target of a migration has rejected.
+fn rejected_import(text: &str) -> Option<Fact> {
+    let (_, rest) = text.strip_prefix("== CRITICAL == ")?.split_once("source: '")?;
+    let (error, _) = rest.rsplit_once("' after processing the command")?;
+    Some(Fact::ImportRejected { error: error.trim_start_matches('-').into() })
 }
 
 /// Reads the line with which Redis or Valkey ends a migration that has failed.

@@ -9,6 +9,7 @@ use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::{SYNTAX, error, int, refuse};
+use crate::redis::server::flush::FlushWait;
 use crate::resp::Value;
 
 const SAME: &str = "source and destination objects are the same";
@@ -173,39 +174,35 @@ pub fn swapdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -
     Ok(Value::ok())
 }
 
-/// redis: getFlushCommandFlags @7.0.15
-fn check_flush_options(args: &Command) -> Result<(), Value> {
-    match &args[1..] {
-        [] => Ok(()),
-        [word] if word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async") => {
-            Ok(())
-        }
-        _ => Err(error(SYNTAX)),
-    }
-}
-
-/// FLUSHDB \[ASYNC | SYNC\]. redis: flushdbCommand @7.0.15
-pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    check_flush_options(args)?;
+/// FLUSHDB \[ASYNC | SYNC\]. Declared data is in database 0. redis: flushdbCommand @7.0.15
+pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let Some(wait) = FlushWait::of(&args[1..], &server.conf, cx.rules) else {
+        return refuse(SYNTAX);
+    };
     server.signal_flushed_db(cx.now.ms());
-    server.dirty += server.db.len();
+    let declared_keys = if server.db.selected_number() == 0 { server.db.drop_ballast() } else { 0 };
+    server.dirty += server.db.len() + declared_keys;
     server.db.clear();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;
-    Ok(Value::ok())
+    server.free_flushed(cx, caller, wait, declared_keys)
 }
 
 /// FLUSHALL \[ASYNC | SYNC\]. redis: flushallCommand, flushAllDataAndResetRDB @7.0.15
-pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    check_flush_options(args)?;
+pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    let Some(wait) = FlushWait::of(&args[1..], &server.conf, cx.rules) else {
+        return refuse(SYNTAX);
+    };
     server.signal_replaced_data(None, cx.now.ms());
     server.dirty += server.db.total_keys();
+    let declared_keys = server.db.ballast.keys;
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;
+    let reply = server.free_flushed(cx, caller, wait, declared_keys);
     server.kill_rdb_child();
     if !server.conf.save.is_empty() {
         server.save(cx);
     }
-    Ok(Value::ok())
+    reply
 }

@@ -32,6 +32,8 @@ pub struct Databases {
     /// In a snapshot for replicas, the master's open slots, if its version sends them.
     pub(crate) open_slots: Option<Arc<OpenSlots>>,
     pub(crate) ballast: Ballast,
+    /// The slots that were imported without their declared data.
+    without_ballast: Option<Arc<SlotSet>>,
 }
 
 impl Deref for Databases {
@@ -90,13 +92,29 @@ impl Databases {
 
     /// Deletes every key of every database. redis: emptyDbStructure @7.0.15
     pub fn clear_all(&mut self) {
-        self.ballast = Ballast::default();
+        self.drop_ballast();
         let here = self.number;
         for number in self.non_empty().map(|(number, _)| number).collect::<Vec<_>>() {
             self.select(number);
             self.clear();
         }
         self.select(here);
+    }
+
+    /// Deletes the declared data, and returns the number of its keys.
+    pub(crate) fn drop_ballast(&mut self) -> u64 {
+        self.without_ballast = None;
+        std::mem::take(&mut self.ballast).keys
+    }
+
+    /// Records that these slots have come without their declared data.
+    pub(crate) fn leave_out_ballast(&mut self, slots: &SlotSet) {
+        let all = self.without_ballast.get_or_insert_default();
+        Arc::make_mut(all).insert_all(slots);
+    }
+
+    pub(crate) fn slots_without_ballast(&self) -> Option<&SlotSet> {
+        self.without_ballast.as_deref()
     }
 
     /// Returns a database, or `None` if it was never used.
@@ -187,7 +205,9 @@ impl Databases {
         let selected = self.selected.snapshot();
         let others = self.others.clone();
         let imports = self.imports.clone();
-        let mut all = Databases { selected, others, imports, open_slots: None, ..*self };
+        let without_ballast = self.without_ballast.clone();
+        let mut all =
+            Databases { selected, others, imports, open_slots: None, without_ballast, ..*self };
         all.select(0);
         all
     }

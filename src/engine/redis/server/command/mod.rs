@@ -83,8 +83,8 @@ impl CommandFlags {
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     pub conn: ConnId,
-    /// Whether the command comes from the replication stream, in which case it skips all checks and
-    /// gets no reply.
+    /// Whether the command comes from the replication stream or from the source of imported slots.
+    /// It then gets no reply.
     pub is_master: bool,
 }
 

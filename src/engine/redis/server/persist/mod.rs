@@ -147,7 +147,11 @@ impl Server {
             return;
         }
         let Some(bus) = &self.bus else { return };
-        let slots = bus.row(bus.my_master_or_me()).numslots;
+        let master = bus.row(bus.my_master_or_me());
+        let slots = match self.db.slots_without_ballast() {
+            Some(empty) => cx.names.slots(master.slots).without(empty).len(),
+            None => master.numslots,
+        };
         let ballast = &mut self.db.ballast;
         if self.repl.is_replica() && !self.repl.is_connected() {
             ballast.is_whole = ballast.bytes > 0;

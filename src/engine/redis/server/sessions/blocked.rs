@@ -280,6 +280,6 @@ impl Server {
         self.sessions.postponed.retain(|(c, _)| *c != conn);
         self.sessions.replica_waits.retain(|wait| wait.conn != conn);
         self.sessions.key_waits.remove(conn);
-        self.sessions.unblocked.retain(|&c| c != conn);
+        self.lazy_free.forget(conn);
     }
 }

@@ -11,8 +11,7 @@ const ITEMS_PER_COMMAND: usize = 64;
 /// database.
 ///
 /// redis: aof.c rewriteAppendOnlyFileRio @7.0.15
-/// deviates: follows Valkey. Redis sends functions first, and uses RESTORE for all but strings and
-/// large keys.
+/// deviates: follows Valkey. Redis uses RESTORE for all but strings and large keys.
 pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u32, Command)>) {
     let mut keys = 0;
     let mut all = Vec::new();

@@ -6,7 +6,7 @@
 //!
 //! In Valkey, the source starts the migration (`valkey`). In Redis, the target does (`redis`). The
 //! rest of the server calls the functions in `hooks`. `copy` is the child process that sends the
-//! snapshot, and `keys` generates the snapshot's commands.
+//! snapshot, `keys` generates the snapshot's commands, and `import` applies them on the target.
 
 /// Writes a log line, at warning level if `warning` is true.
 macro_rules! log {
@@ -45,6 +45,7 @@ macro_rules! states {
 pub(super) mod commands;
 mod copy;
 mod hooks;
+mod import;
 mod keys;
 mod ranges;
 mod redis;
@@ -56,7 +57,7 @@ use redis::Task;
 use valkey::Job;
 
 use super::Server;
-use super::command::{Caller, CommandFlags, Reply, lookup};
+use super::command::{Caller, Reply, lookup};
 use crate::base::Bytes;
 use crate::redis::bus::{Todo, node::ME};
 use crate::redis::{
@@ -86,10 +87,13 @@ pub(super) struct SlotMigrations {
     task: Option<Box<Task>>,
     /// Finished migrations (Redis only).
     finished_tasks: Vec<Task>,
+    /// Whether the running import has rejected declared data, and gone on without it.
+    has_skipped_declared_data: bool,
     /// Slots whose keys will be deleted as soon as writes are no longer paused.
     pending_trims: Vec<Ranges>,
-    /// On a replica: the slots of its master's latest export, unless that export failed.
-    exported_by_master: Option<Ranges>,
+    /// On a replica: the slots of its master's latest task, if the master has to delete their keys.
+    /// That is after a failed import, and after an export that has not failed.
+    masters_trim: Option<Ranges>,
     /// Connections from other nodes, authenticated by the cluster secret.
     internal_conns: Vec<InternalConn>,
     /// Set by DEBUG SLOTMIGRATION PREVENT-PAUSE. While it is set, migrations wait instead of
@@ -168,31 +172,11 @@ impl Server {
         }
     }
 
-    /// Applies incoming writes for slots that this node is importing, and replicates them
-    /// unchanged.
-    fn apply_to_import(&mut self, cx: &mut Cx<'_>, commands: StreamChunk) {
-        let mut work = 0;
-        for (db, command) in commands {
-            let Some(spec) = command
-                .first()
-                .and_then(|name| lookup(name))
-                .filter(|spec| spec.has_any(CommandFlags::WRITE))
-            else {
-                continue;
-            };
-            work += cx.machine.request_ns;
-            let db = db as u32;
-            self.db.select(db);
-            self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, &command);
-            self.also_propagate.clear();
-            self.propagate_now(db, command);
-        }
-        self.db.select(0);
-        cx.block_for(crate::base::Dur(work / 1000));
-    }
-
     /// Claims slots with a new config epoch. redis: clusterBumpConfigEpochWithoutConsensus @7.0.15
     fn take_over_slots(&mut self, cx: &mut Cx<'_>, slots: &SlotSet) {
+        if std::mem::take(&mut self.slot_migrations.has_skipped_declared_data) {
+            self.db.leave_out_ballast(slots);
+        }
         self.with_bus(cx, |bus, cx, _| {
             bus.bump_epoch(cx);
             bus.assign_slots(cx, slots, Some(ME));

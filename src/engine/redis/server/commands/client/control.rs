@@ -153,6 +153,7 @@ pub fn pause(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
         Some(0) => None,
         Some(ms) => Some(cx.now.ms() + ms as u64),
     };
+    server.cancel_task(cx, "client pause requested");
     let old = server.sessions.client_pause;
     server.sessions.client_pause =
         Pause { until_ms: until_ms.max(old.until_ms), all: all || old.all };

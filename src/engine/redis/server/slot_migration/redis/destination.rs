@@ -2,7 +2,8 @@
 //! the slots.
 
 use super::{Command, ConnId, Cx, Fact, Message, Server, TaskState, Value, now_ms, request};
-use crate::base::Hex;
+use crate::base::{Bytes, Hex};
+use crate::redis::data::keyspace::rdb::append_footer;
 use crate::redis::repl::{random_replid, stream::StreamChunk};
 use crate::redis::server::slot_migration::connect;
 
@@ -12,6 +13,14 @@ pub(super) const INTERNAL_USER: &str = "internal connection";
 /// The secret shared by all nodes of the cluster. redis: clusterGetSecret @8.4
 pub(super) fn secret(cx: &Cx<'_>) -> String {
     Hex(&random_replid(&mut crate::base::Rng::named(cx.seed, "cluster secret"))).to_string()
+}
+
+/// Returns the write with which every snapshot begins, even one without keys.
+///
+/// redis: slotSnapshotSaveRio @8.4
+fn restore_functions(cx: &Cx<'_>) -> Command {
+    let payload = append_footer(Vec::new(), cx.rules.version.dump_format());
+    [Bytes::from("FUNCTION"), Bytes::from("RESTORE"), payload.into(), Bytes::from("REPLACE")].into()
 }
 
 impl Server {
@@ -43,6 +52,7 @@ impl Server {
         task.started = Some(now_ms(cx));
         task.last_io = cx.now.unix();
         notice!(cx, "Import task {id} started for slots: {slots}");
+        self.slot_migrations.has_skipped_declared_data = false;
         self.set_task_hidden(true);
         self.replicate_task(cx);
         let Some((conn, _)) = connect(self, cx, source) else {
@@ -82,7 +92,7 @@ impl Server {
             Message::Reply(value) if is_main => self.receive_main_channel_reply(cx, &value),
             Message::Reply(value) => self.receive_rdb_channel_reply(cx, &value),
             Message::Stream(commands) if is_main => self.receive_writes(cx, commands),
-            Message::Stream(commands) => self.apply_to_import(cx, commands),
+            Message::Stream(commands) => self.receive_import(cx, conn, commands),
             Message::Request(words) => self.receive_source_request(cx, &words),
             _ => {}
         }
@@ -190,6 +200,8 @@ impl Server {
             );
             task.state = TaskState::AccumulateBuf;
             task.rdb_state = TaskState::RdbchannelTransfer;
+            let conn = task.rdb_conn;
+            self.handle_request(cx, conn, &restore_functions(cx));
         }
     }
 
@@ -204,7 +216,8 @@ impl Server {
             return;
         }
         task.applied += commands.iter().map(|(_, command)| command.wire_len()).sum::<u64>();
-        self.apply_to_import(cx, commands);
+        let conn = task.main_conn;
+        self.import_commands(cx, conn, commands);
     }
 
     /// Applies the buffered writes after the snapshot. redis: asmSyncBufferStreamToDb @8.4
@@ -214,8 +227,12 @@ impl Server {
         let bytes = waiting.bytes;
         task.applied = bytes;
         task.state = TaskState::WaitStreamEof;
+        let conn = task.main_conn;
         notice!(cx, "Starting to stream accumulated buffer for the import task ({bytes} bytes)");
-        self.apply_to_import(cx, waiting.commands);
+        self.import_commands(cx, conn, waiting.commands);
+        if !self.slot_migrations.imports_over(conn) {
+            return;
+        }
         notice!(
             cx,
             "Successfully streamed accumulated buffer for the import task, applied offset: {bytes}"

@@ -51,7 +51,7 @@ states! {
 pub(super) struct Task {
     id: Arc<str>,
     /// Whether this node is the destination.
-    is_import: bool,
+    pub(super) is_import: bool,
     ranges: Ranges,
     source: NodeId,
     dest: NodeId,
@@ -305,6 +305,8 @@ impl Server {
     pub(crate) fn task_cron(&mut self, cx: &mut Cx<'_>) {
         let each_second = self.is_cron_due(1);
         let timeout = u64::from(self.conf.repl_timeout);
+        // Without enough replicas, the next attempt would be rejected too.
+        let may_retry = !(cx.rules.cluster.rejection_fails_import && self.lacks_good_replicas());
         let Some(task) = &mut self.slot_migrations.task else {
             self.trim_task_archive();
             return;
@@ -312,7 +314,7 @@ impl Server {
         let is_silent = self.unixtime.saturating_sub(task.last_io) > timeout;
         match task.state {
             _ if !task.is_import => self.source_cron(cx, is_silent),
-            TaskState::Failed if each_second => {
+            TaskState::Failed if each_second && may_retry => {
                 **task = task.next_attempt();
                 self.start_import(cx);
             }
@@ -403,19 +405,20 @@ impl Server {
         let list = bounds.filter_map(|(a, b)| Some((a.parse().ok()?, b.parse().ok()?))).collect();
         let ranges = Ranges::new(list);
         if what == "migrate" {
-            self.slot_migrations.exported_by_master = (state != "failed").then_some(ranges);
+            self.slot_migrations.masters_trim = (state != "failed").then_some(ranges);
             return;
         }
         self.db.imports.retain(|(arriving, _)| *arriving != name.0);
         if state != "failed" && state != "completed" {
-            self.db.imports.push((name.0, ranges.slots));
+            self.db.imports.push((name.0, ranges.slots.clone()));
         }
+        self.slot_migrations.masters_trim = (state == "failed").then_some(ranges);
     }
 
     /// After a promotion or restart, schedules the deletion of keys left over from unfinished
-    /// imports and from exports. redis: asmFinalizeMasterTask @8.4
+    /// or failed imports, and from exports. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
-        self.slot_migrations.pending_trims.extend(self.slot_migrations.exported_by_master.take());
+        self.slot_migrations.pending_trims.extend(self.slot_migrations.masters_trim.take());
         for (_, slots) in std::mem::take(&mut self.db.imports) {
             let ranges = Ranges::from_set(&slots);
             warning!(cx, "Import task from old master failed: slots={}", ranges.text);

@@ -158,6 +158,12 @@ pub fn cancelslotmigrations(
 ///
 /// valkey: clusterCommandSyncSlots @9.1
 pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if caller.conn.is_some()
+        && let Some(i) = server.job_on(caller.conn)
+    {
+        server.handle_job_request(cx, i, args);
+        return Err(NoReply);
+    }
     let word = String::from_utf8_lossy(&args[2]).to_ascii_uppercase();
     match word.as_str() {
         "ESTABLISH" => establish(server, cx, caller, args),

@@ -91,6 +91,10 @@ pub(super) struct Job {
     sent_this_turn: bool,
     /// The number of keys deleted after the slots changed owner.
     deleted_keys: u32,
+    /// The database that the source has selected last.
+    selected_db: Option<u32>,
+    /// The bytes of declared data that the target has received.
+    declared_bytes: u64,
     /// The job's description, as used in log lines.
     description: Arc<str>,
 }
@@ -211,6 +215,11 @@ fn syncslots(word: &str) -> Command {
 }
 
 impl Server {
+    /// Returns the index of the job that uses this connection.
+    fn job_on(&self, conn: ConnId) -> Option<usize> {
+        self.slot_migrations.jobs.iter().position(|job| job.conn == conn)
+    }
+
     /// Finishes a job. A failed import stays open until its keys are deleted at the end of the
     /// turn. valkey: finishSlotMigrationJob @9.1
     fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: JobState, message: Option<&str>) {
@@ -268,9 +277,8 @@ impl Server {
 
     /// Handles the loss of a job's connection. valkey: clusterHandleSlotMigrationClientClose @9.1
     pub(crate) fn job_disconnected(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
-        let jobs = &mut self.slot_migrations.jobs;
-        let Some(i) = jobs.iter().position(|job| job.conn == conn) else { return };
-        let job = &mut jobs[i];
+        let Some(i) = self.job_on(conn) else { return };
+        let job = &mut self.slot_migrations.jobs[i];
         job.conn = ConnId::NONE;
         let about = job.description.clone();
         let exports = job.is_export;
@@ -293,22 +301,27 @@ impl Server {
     }
 
     pub(crate) fn receive_for_job(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
+        let Some(i) = self.job_on(conn) else { return };
         let jobs = &mut self.slot_migrations.jobs;
-        let Some(i) = jobs.iter().position(|job| job.conn == conn) else { return };
         jobs[i].last_io = cx.now.unix();
         match message {
             Message::Reply(value) => self.receive_export_reply(cx, i, &value),
-            Message::Stream(commands) => self.apply_to_import(cx, commands),
-            Message::Request(words) => {
-                let word = words.get(2).map(|word| word.to_ascii_uppercase()).unwrap_or_default();
-                let exports = jobs[i].is_export;
-                match word.as_slice() {
-                    b"ACK" => self.job_acked(cx, i),
-                    word if exports => self.handle_target_request(cx, i, word),
-                    word => self.handle_source_request(cx, i, word),
-                }
-            }
+            Message::Stream(commands) => self.receive_import(cx, conn, commands),
+            Message::Request(words) if jobs[i].is_export => self.handle_job_request(cx, i, &words),
+            // It must not overtake writes that wait for the end of a pause.
+            Message::Request(words) => self.handle_request(cx, conn, &words),
             _ => {}
+        }
+    }
+
+    /// Handles CLUSTER SYNCSLOTS from the other node of a job.
+    fn handle_job_request(&mut self, cx: &mut Cx<'_>, i: usize, words: &Command) {
+        let word = words.get(2).map(|word| word.to_ascii_uppercase()).unwrap_or_default();
+        let exports = self.slot_migrations.jobs[i].is_export;
+        match word.as_slice() {
+            b"ACK" => self.job_acked(cx, i),
+            word if exports => self.handle_target_request(cx, i, word),
+            word => self.handle_source_request(cx, i, word),
         }
     }
 

@@ -2,9 +2,10 @@
 //! slots when the source allows it. Its replicas track the import, so that they can clean up after
 //! a failover.
 
-use super::{Cx, Fact, Job, JobRole, JobState, Ranges, Server, owner_of, request};
+use super::{Command, ConnId, Cx, Fact, Job, JobRole, JobState, Ranges, Server, owner_of, request};
 use crate::base::Hex;
-use crate::redis::ReplId;
+use crate::redis::server::refusal::Refusal;
+use crate::redis::{ReplId, repl::part_len};
 
 impl Server {
     /// Adds an import. Its keys are hidden until the slots are claimed.
@@ -17,6 +18,55 @@ impl Server {
         self.slot_migrations.in_progress = true;
     }
 
+    /// Returns the SELECT that precedes a write to database `db`, if the source sends one. A
+    /// snapshot with keys always has one.
+    ///
+    /// valkey: rewriteSlotToAppendOnlyFileRio, clusterFeedSlotExportJobs @9.1
+    pub(crate) fn select_for_job(&mut self, conn: ConnId, db: u32) -> Option<Command> {
+        let i = self.job_on(conn)?;
+        let before = self.slot_migrations.jobs[i].selected_db.replace(db);
+        (before != Some(db)).then(|| request(&["SELECT", &db.to_string()]))
+    }
+
+    /// Counts the next part of the declared data as used memory.
+    pub(crate) fn reserve_declared_part(&mut self, cx: &Cx<'_>, conn: ConnId) {
+        let Some(i) = self.job_on(conn) else { return };
+        let job = &mut self.slot_migrations.jobs[i];
+        let (_, bytes) = cx.declared.in_slots(job.ranges.slots.len() as u64);
+        job.declared_bytes = bytes.min(job.declared_bytes + part_len(bytes));
+    }
+
+    /// Returns the bytes of declared data that unfinished imports hold.
+    pub(crate) fn imported_declared_bytes(&self) -> u64 {
+        let running = self.slot_migrations.jobs.iter().filter(|job| !job.state.is_finished());
+        running.map(|job| job.declared_bytes).sum()
+    }
+
+    /// Fails an import if `error` is about memory, and returns whether it did.
+    ///
+    /// valkey: clusterHandleSlotMigrationClientOOM @9.1
+    pub(crate) fn fail_job_for_memory(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        error: &str,
+    ) -> bool {
+        let is_oom = Refusal::of(error) == Refusal::OutOfMemory;
+        let Some(i) = self.job_on(conn).filter(|_| is_oom) else { return false };
+        let about = self.slot_migrations.jobs[i].description.clone();
+        warning!(cx, "Slot migration {about} failed due to OOM");
+        self.fail_job(cx, i, "Ran out of memory (OOM) during slot import");
+        true
+    }
+
+    /// valkey: clusterHandleSlotMigrationErrorResponse @9.1
+    pub(crate) fn fail_job_for_error(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+        let Some(i) = self.job_on(conn) else { return };
+        let why =
+            "Failed to process command during slot migration. Check logs for more information";
+        self.fail_job(cx, i, why);
+    }
+
     /// Handles a message from the source.
     ///
     /// valkey: clusterCommandSyncSlotsSnapshotEof, clusterCommandSyncSlotsPaused,
@@ -27,6 +77,7 @@ impl Server {
             (b"SNAPSHOT-EOF", JobState::ReceiveSnapshot) => {
                 let what = "successfully received slot snapshot. Beginning incremental stream...";
                 notice!(cx, "Slot migration {} {what}", job.description);
+                job.selected_db.get_or_insert(0);
                 job.send(cx, "REQUEST-PAUSE");
                 job.set_state(cx, JobState::WaitingForPaused);
             }
