@@ -32,11 +32,18 @@ pub(crate) fn is_pending(run: WatchedRun<'_>) -> bool {
             let typed = operations.since(*at).first().filter(|it| it.span.from == *at);
             typed.is_some_and(|operation| needs_time(world, operation))
         }
-        Action::Start { node, .. } | Action::Restart { node, .. } => {
-            world.host(node).is_some_and(|host| world.process(host) == Process::Starting)
+        // One line can start several nodes, and any of them may be the slowest.
+        Action::Start { .. } | Action::Restart { .. } => {
+            let mut so_far = run.timeline.actions().iter().take_while(|(time, _)| time <= at);
+            so_far.any(|(_, action)| is_still_starting(world, action))
         }
         _ => false,
     }
+}
+
+fn is_still_starting(world: &World, action: &Action) -> bool {
+    let (Action::Start { node, .. } | Action::Restart { node, .. }) = action else { return false };
+    world.host(node).is_some_and(|host| world.process(host) == Process::Starting)
 }
 
 fn last_action(timeline: &Timeline) -> Option<&(SimTime, Action)> {

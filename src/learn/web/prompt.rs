@@ -160,6 +160,11 @@ impl Session {
             return Err(Error::new(checks::NOT_FORMED));
         }
         self.branches.act(t, actions);
+        // The card must know if this has replaced later commands of an exercise.
+        if let Some(path) = &mut self.path {
+            let branch = self.branches.current();
+            path.record(branch, branch.current_timeline().now().since(branch.formed_at()));
+        }
         self.leave_time_after_actions();
         Ok(())
     }

@@ -14,7 +14,9 @@ pub(super) fn parse_name(word: &str, plan: &Plan) -> Result<String, Error> {
     if word.is_empty() {
         return Err(error!("The file name is empty.", "文件名不能为空。"));
     }
-    let Some((node, file)) = word.split_once(':') else { return Ok(word.to_string()) };
+    let Some((node, file)) = word.split_once(':').or_else(|| in_folder_of_node(word, plan)) else {
+        return Ok(word.to_string());
+    };
     let node = &plan.nodes[find_node(plan, node)?].name;
     let file = file.trim_end_matches('/');
     if NODE_FILES.contains(&file) {
@@ -28,6 +30,13 @@ pub(super) fn parse_name(word: &str, plan: &Plan) -> Result<String, Error> {
     ))
 }
 
+/// Splits a path such as `n3/dump.rdb` or `./7002/dump.rdb`, which means a file of that node.
+fn in_folder_of_node<'a>(path: &'a str, plan: &Plan) -> Option<(&'a str, &'a str)> {
+    let (folder, file) = path.trim_start_matches("./").split_once('/')?;
+    let is_of_node = NODE_FILES.contains(&file.trim_end_matches('/'));
+    (is_of_node && find_node(plan, folder).is_ok()).then_some((folder, file))
+}
+
 /// Checks that a file can be copied to `to`, or removed if `to` is empty.
 pub(super) fn check_file(world: &World, from: &str, copy: Option<&str>) -> Result<(), Error> {
     let from = world.fill_placeholders(from);
@@ -38,7 +47,29 @@ pub(super) fn check_file(world: &World, from: &str, copy: Option<&str>) -> Resul
             "`{from}` 不存在，或匹配了多个文件。`ls` 列出你的文件，`ls 节点` 列出节点的文件。"
         ));
     }
-    copy.map_or(Ok(()), |to| check_kinds(world, &from, to))
+    let Some(to) = copy else { return Ok(()) };
+    check_restore(world, &from, to)?;
+    check_kinds(world, &from, to)
+}
+
+/// Refuses a copy among the user's own files that looks like a restore, because no node would
+/// ever load it.
+fn check_restore(world: &World, from: &str, to: &str) -> Result<(), Error> {
+    if from.contains(':') || to.contains(':') {
+        return Ok(());
+    }
+    let node_in = |path: &str| path.split('/').find_map(|it| find_node(&world.plan, it).ok());
+    let name = to.rsplit('/').next().unwrap_or_default();
+    if node_in(to).is_none() && !NODE_FILES.contains(&name) && !matches!(name, "" | ".") {
+        return Ok(());
+    }
+    let node = node_in(to).or_else(|| node_in(&from.replace('.', "/"))).unwrap_or(0);
+    let node = &world.plan.nodes[node].name;
+    let file = if matches!(world.file(from), Some(File::NodesConf(_))) { NODES_CONF } else { DUMP };
+    Err(error!(
+        "No node would load `{to}`. To give the file to {node}, type `cp {from} {node}:{file}`.",
+        "没有节点会加载 `{to}`。要把文件交给 {node}，请输入 `cp {from} {node}:{file}`。"
+    ))
 }
 
 /// Checks that a copy has the kind of file that its target needs. The user's own files take any.
@@ -78,7 +109,7 @@ fn list_place(place: &str, world: &World, lang: Lang) -> Result<Vec<String>, Err
             }
         }
     } else {
-        let node = find_node(&world.plan, place.trim_end_matches(':'))?;
+        let node = find_node(&world.plan, place.trim_end_matches([':', '/']))?;
         let node = world.names.host_name(HostId::new(node));
         for name in NODE_FILES.map(|file| format!("{node}:{file}")) {
             if world.has_file(&name) {

@@ -29,18 +29,39 @@ pub fn replay(
     actions: &[(SimTime, Action)],
     to: Dur,
 ) -> (World, Book) {
-    let mut world = World::new(plan.clone(), seed, Level::Headline);
-    let mut monitor = Monitor::default();
-    form(&mut world, &mut monitor);
-    if let Some(formed) = world.formed_at {
-        for (at, action) in actions.iter().filter(|(at, _)| *at <= formed + to) {
-            advance(&mut world, &mut monitor, *at);
-            world.act(action);
-        }
-        advance(&mut world, &mut monitor, formed + to);
-        monitor.watch(&world);
+    let mut run = Replay::new(plan, seed, actions);
+    run.run_to(to);
+    (run.world, run.monitor.book)
+}
+
+/// A [`replay`] that can stop on its way.
+pub(super) struct Replay<'a> {
+    pub world: World,
+    pub monitor: Monitor,
+    /// The actions that are still to come.
+    actions: &'a [(SimTime, Action)],
+}
+
+impl<'a> Replay<'a> {
+    pub fn new(plan: &Arc<Plan>, seed: u64, actions: &'a [(SimTime, Action)]) -> Replay<'a> {
+        let mut world = World::new(plan.clone(), seed, Level::Headline);
+        let mut monitor = Monitor::default();
+        form(&mut world, &mut monitor);
+        Replay { world, monitor, actions }
     }
-    (world, monitor.book)
+
+    pub fn run_to(&mut self, to: Dur) {
+        let Some(formed) = self.world.formed_at else { return };
+        while let [(at, action), later @ ..] = self.actions
+            && *at <= formed + to
+        {
+            advance(&mut self.world, &mut self.monitor, *at);
+            self.world.act(action);
+            self.actions = later;
+        }
+        advance(&mut self.world, &mut self.monitor, formed + to);
+        self.monitor.watch(&self.world);
+    }
 }
 
 /// Returns when the deployment is formed with this seed.

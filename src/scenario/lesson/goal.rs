@@ -1,11 +1,10 @@
 //! The goals of exercises and scripts: conditions with a line that the author has written.
 
 use super::exam::holds;
+use super::replies::{Sent, was_replied};
 use super::{Measure, Text};
 use engine::base::{Dur, Lang, tr};
 use engine::check::{Book, Count, Expect, Verdict};
-use engine::redis::request::request;
-use engine::redis::server::command;
 use engine::trace::Fact;
 use engine::world::World;
 use engine::world::plan::Action;
@@ -18,25 +17,30 @@ const TIME_TO_REPLY: Dur = Dur::secs(1);
 pub struct Goal {
     /// `None` describes the goal by its expectations.
     pub text: Option<Text>,
+    /// What remains to do while it is not met.
+    pub todo: Option<Text>,
+    pub time: GoalTime,
     pub expect: Vec<Expect>,
     /// The number to show, and a condition on it.
     pub number: Option<Measure>,
     pub is: Option<Count>,
     pub sent: Option<Sent>,
+    /// Words that one reply must have contained.
+    pub replied: Vec<String>,
     pub asks: Option<Asks>,
     /// Part of a line that the script must print.
     pub prints: Option<String>,
 }
 
-/// A command that must have been sent to any node.
-#[derive(Clone, Debug)]
-pub struct Sent {
-    /// Its first words.
-    pub command: String,
-    /// The number of its different keys.
-    pub keys: Option<Count>,
-    /// The start of its reply.
-    pub reply: Option<String>,
+/// When the conditions of an exercise's goal must hold.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum GoalTime {
+    /// When the answer is checked, which is later for a later answer.
+    #[default]
+    Check,
+    At(Dur),
+    /// At this time, or just before any earlier command of the learner.
+    By(Dur),
 }
 
 /// A command to send at the time of the check, and conditions on its reply.
@@ -53,6 +57,8 @@ pub struct GoalResult {
     pub ok: bool,
     pub at: Dur,
     pub text: Text,
+    /// What remains to do if it is not met, in words of its own.
+    pub todo: Option<Text>,
     /// What was observed. Empty if the goal has a text of its own.
     pub seen: Text,
     pub number: Option<(Measure, u64)>,
@@ -87,7 +93,20 @@ impl GoalResult {
         let text = Text::of(|lang| {
             tr!(lang, "{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处")
         });
-        GoalResult { ok: count == all, at, text, repaired, ..GoalResult::default() }
+        let todo = Text::of(|lang| {
+            tr!(
+                lang,
+                "Repair all {all} faults (so far: {count})",
+                "请修复全部 {all} 处故障（目前修复了 {count} 处）"
+            )
+        });
+        let ok = count == all;
+        GoalResult { ok, at, text, todo: Some(todo), repaired, ..GoalResult::default() }
+    }
+
+    /// Returns a missed goal that no lesson has to state.
+    pub(super) fn of_todo(at: Dur, todo: Text) -> GoalResult {
+        GoalResult { at, text: todo.clone(), todo: Some(todo), ..GoalResult::default() }
     }
 
     /// Returns the result of the check for needless harm, given the harm that was found.
@@ -110,6 +129,16 @@ impl Goal {
         Goal { expect: vec![expect], ..Goal::default() }
     }
 
+    /// Returns when it is judged in an exercise with this `end`. Writes are counted up to a fixed
+    /// time, or else waiting would add to them.
+    pub(super) fn time_in(&self, end: Dur) -> GoalTime {
+        let mut measures = self.expect.iter().flat_map(Measure::of).chain(self.number.clone());
+        if self.time == GoalTime::Check && measures.any(|measure| measure.counts_writes()) {
+            return GoalTime::At(end);
+        }
+        self.time
+    }
+
     /// Returns the nodes whose last reply the goal reads.
     pub(super) fn replying_nodes(&self) -> Vec<&str> {
         let mut nodes = Vec::new();
@@ -124,13 +153,14 @@ impl Goal {
         nodes
     }
 
-    fn check(&self, world: &World, book: &Book, printed: &[String]) -> GoalResult {
+    pub(super) fn check(&self, world: &World, book: &Book, printed: &[String]) -> GoalResult {
         let at = world.now().since(world.formed_at.unwrap_or_default());
         let mut number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
         let ok = self.expect.iter().all(|expect| holds(world, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.was_sent(world))
+            && (self.replied.is_empty() || was_replied(world, &self.replied))
             && self.asks.as_ref().is_none_or(|asks| asks.holds(world))
             && self.prints.as_ref().is_none_or(was_printed);
         let fails = |expect: &&Expect| !holds(world, book, at, expect, Lang::En).ok;
@@ -141,7 +171,8 @@ impl Goal {
             let is_right = self.is.map_or(self.number.is_none(), |is| is.holds(*n));
             is_right && !failed.is_empty() && !failed.iter().any(is_measured)
         };
-        let own_text = self.text.as_ref().filter(|_| number.take_if(is_misleading).is_none());
+        let has_dropped_number = number.take_if(is_misleading).is_some();
+        let own_text = self.text.as_ref().filter(|_| self.todo.is_some() || !has_dropped_number);
         let (text, seen) = match (own_text, failed.first().copied().or(self.expect.first())) {
             (None, Some(expect)) => {
                 let en = holds(world, book, at, expect, Lang::En);
@@ -150,7 +181,7 @@ impl Goal {
             }
             (own, _) => (own.cloned().unwrap_or_default(), Text::default()),
         };
-        GoalResult { ok, at, text, seen, number, ..GoalResult::default() }
+        GoalResult { ok, at, text, todo: self.todo.clone(), seen, number, ..GoalResult::default() }
     }
 
     /// Returns the number to show: the author's choice, or the only count of writes or slots.
@@ -191,32 +222,5 @@ impl Asks {
             _ => None,
         });
         reply.unwrap_or_default()
-    }
-}
-
-impl Sent {
-    fn was_sent(&self, world: &World) -> bool {
-        let formed = world.formed_at.unwrap_or_default();
-        world.trace.events.iter().any(|e| match &e.fact {
-            Fact::Command { text, reply } => e.at >= formed && self.matches(text, reply),
-            _ => false,
-        })
-    }
-
-    fn matches(&self, text: &str, reply: &str) -> bool {
-        let words: Vec<&str> = text.split(' ').collect();
-        let mut wanted = self.command.split_whitespace().enumerate();
-        if !wanted
-            .all(|(i, word)| words.get(i).is_some_and(|given| given.eq_ignore_ascii_case(word)))
-        {
-            return false;
-        }
-        let words = request(&words);
-        let found = command::find(&words);
-        let mut keys: Vec<_> = found.iter().flat_map(|found| found.spec.keys_of(&words)).collect();
-        keys.sort();
-        keys.dedup();
-        self.keys.is_none_or(|count| count.holds(keys.len() as u64))
-            && self.reply.as_ref().is_none_or(|start| reply.starts_with(start))
     }
 }

@@ -43,6 +43,8 @@ pub(super) struct EndedRun {
     pub book: Book,
     /// When the learner, or the solution, has acted.
     pub acted_at: Vec<SimTime>,
+    /// The run at the times at which goals are judged, since the deployment was formed.
+    pub moments: BTreeMap<Dur, (World, Book)>,
 }
 
 /// A fault of one node or of one link.
@@ -272,7 +274,8 @@ fn lost_protection(answer: &World, solution: &World) -> Option<Bilingual> {
     let unprotected = unprotected_masters(answer);
     if !unprotected.is_empty() {
         let allowed = unprotected_masters(solution);
-        if unprotected.len() > allowed.len() {
+        // If the solution protects no master, the task leaves their number to the learner.
+        if unprotected.len() > allowed.len() && allowed.len() < masters(solution).len() {
             let master = answer.names.host_name(*unprotected.difference(&allowed).next()?);
             return Some(text!(
                 "If {master} died now, no replica could take over its writes.",
@@ -333,11 +336,16 @@ fn watching_sentinels(world: &World, solution: &World) -> BTreeSet<HostId> {
     watching
 }
 
+fn masters(world: &World) -> Vec<HostId> {
+    let master = |victim| if let Victim::Master(master) = victim { Some(master) } else { None };
+    Victim::all(world).into_iter().filter_map(master).collect()
+}
+
 /// Returns the masters whose death would end the service or lose data.
 fn unprotected_masters(world: &World) -> BTreeSet<HostId> {
     let mut unprotected = BTreeSet::new();
-    for victim in Victim::all(world) {
-        let Victim::Master(master) = victim else { continue };
+    for master in masters(world) {
+        let victim = Victim::Master(master);
         let mut budget = Budget::new(EVENTS_PER_MASTER + 2 * world.dispatched(), &OneByOne);
         let is_ready = !world.followers(master).is_empty()
             && matches!(

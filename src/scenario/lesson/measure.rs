@@ -1,6 +1,9 @@
 //! Takes the measurements that answer a lesson's questions.
 
-use super::{Measure, TimeUnit};
+use std::collections::BTreeSet;
+
+use super::exam::holds;
+use super::{Lang, Measure, TimeUnit};
 use crate::slot::key_slot;
 use engine::base::{Dur, SimTime};
 use engine::check::Writes;
@@ -9,7 +12,7 @@ use engine::check::ledger::{self, Book};
 use engine::check::{Expect, Pattern, last_reply};
 use engine::redis::bus::Bus;
 use engine::trace::Event;
-use engine::world::World;
+use engine::world::{World, plan::NodeSpec};
 
 impl Measure {
     /// Returns the measurements that an expectation depends on.
@@ -28,6 +31,12 @@ impl Measure {
         }
     }
 
+    /// Returns whether it counts writes over the course of a run. Which writes are unserved is the
+    /// state of one moment instead.
+    pub(super) fn counts_writes(&self) -> bool {
+        matches!(self, Measure::Writes { count, .. } if *count != WriteCount::Unserved.index())
+    }
+
     /// Returns the value in the current state of `world`, or `None` if it cannot be measured.
     pub fn value(&self, world: &World, book: &Book) -> Option<u64> {
         match self {
@@ -36,11 +45,17 @@ impl Measure {
                 bus(world, node).map(|bus| world.names.claim_len(bus.me().slots).into())
             }
             Measure::Epoch(node) => bus(world, node).map(|bus| bus.current_epoch),
-            Measure::Times(what) => {
-                let from = world.formed_at?;
-                let found =
-                    world.trace.events.iter().filter(|e| e.at >= from && what.matches(world, e));
-                Some(found.count() as u64)
+            Measure::Times(what) => Some(matching_events(world, what)?.count() as u64),
+            Measure::HostsWith(what) => {
+                let hosts = BTreeSet::from_iter(matching_events(world, what)?.map(|e| e.host));
+                Some(hosts.len() as u64)
+            }
+            Measure::Nodes(role) => {
+                let has_role = |node: &&NodeSpec| {
+                    let expect = Expect::Role { node: node.name.clone(), role: role.clone() };
+                    node.sentinel.is_none() && holds(world, book, Dur::ZERO, &expect, Lang::En).ok
+                };
+                Some(world.plan.nodes.iter().filter(has_role).count() as u64)
             }
             Measure::Between { from, to, unit } => {
                 let formed = world.formed_at?;
@@ -72,6 +87,15 @@ fn rounded(Dur(micros): Dur, unit: TimeUnit) -> u64 {
 
 fn bus<'a>(world: &'a World, node: &str) -> Option<&'a Bus> {
     world.bus(world.host(node)?)
+}
+
+/// Returns `None` unless the deployment has been formed.
+fn matching_events<'a>(
+    world: &'a World,
+    what: &'a Pattern,
+) -> Option<impl Iterator<Item = &'a Event>> {
+    let formed = world.formed_at?;
+    Some(world.trace.events.iter().filter(move |e| e.at >= formed && what.matches(world, e)))
 }
 
 fn first_event<'a>(

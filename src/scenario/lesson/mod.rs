@@ -4,7 +4,8 @@
 //! run ([`Measure`]) or is the choice whose expectations hold. An [`Exercise`] is checked with the
 //! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`. `staging` has
 //! the stops between the run and the exercise. `assignment`
-//! checks a learner's answer, and `harm` is the part of that check that all exercises share.
+//! checks a learner's answer against each `goal`, and `harm` is the part of that check that all
+//! exercises share.
 
 pub(crate) mod assignment;
 pub(crate) mod check;
@@ -19,12 +20,14 @@ pub mod main_figure;
 mod measure;
 
 pub(crate) mod pointer;
+pub(crate) mod replies;
 pub(crate) mod scripts;
 pub mod shown;
 pub(crate) mod staging;
 pub mod text;
 
 use engine::base::{Dur, Localized, localized, tr};
+use engine::check::expect::Role;
 use engine::check::{Expect, Pattern};
 use engine::world::plan::Step;
 
@@ -178,6 +181,10 @@ pub enum Measure {
     Epoch(String),
     /// Number of events matching the pattern since the deployment was formed.
     Times(Pattern),
+    /// Number of different hosts on which such an event has happened.
+    HostsWith(Pattern),
+    /// Number of data nodes that have this role in their own view.
+    Nodes(Role),
     /// Time from the first event that matches `from` to the next one that matches `to`.
     Between { from: Pattern, to: Pattern, unit: TimeUnit },
     /// The longest time an `app` client went without a successful write to any one shard, in whole
@@ -210,6 +217,8 @@ pub struct Exercise {
     pub end: Dur,
     /// When the run waits for the learner.
     pub pause: Dur,
+    /// The goals must also be met without the learner's commands after this time.
+    pub deadline: Option<Dur>,
     pub blind: bool,
     pub pointers: Vec<Pointer>,
     pub goals: Vec<Goal>,

@@ -48,6 +48,7 @@ impl Lower {
             end: self.time(&table.end, &place, "end"),
         };
         setup.steps.extend(self.separate_steps(&table.step));
+        self.reject_goal_times(&table.check);
         let goals = self.goals(&table.check);
         if table.check.is_empty() {
             self.report_missing(

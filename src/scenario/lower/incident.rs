@@ -68,6 +68,7 @@ impl Lower {
             self.report(place.clone(), message, None);
         }
         self.reject_steps_before(exercise.pause, &table.solution);
+        self.reject_goals_after(exercise.end, &table.check);
         Fault {
             id: place.start,
             group: group.cloned().unwrap_or_default(),

@@ -13,7 +13,8 @@ use crate::scenario::lesson::{
 };
 use crate::scenario::schema;
 use engine::base::{Dur, localized, tr};
-use engine::check::{Pattern, expect::WriteCount};
+use engine::check::Pattern;
+use engine::check::expect::{Role, WriteCount};
 use engine::world::plan::{Action, Step};
 
 impl Lower {
@@ -220,6 +221,14 @@ impl Lower {
             schema::Measure::Slots(node) => Measure::Slots(self.node(node)),
             schema::Measure::Epoch(node) => Measure::Epoch(self.node(node)),
             schema::Measure::Times(what) => Measure::Times(self.event_pattern(what, place)?),
+            schema::Measure::HostsWith(what) => {
+                Measure::HostsWith(self.event_pattern(what, place)?)
+            }
+            schema::Measure::Nodes(role) => {
+                let roles =
+                    [("master", Role::Master), ("replica", Role::Replica), ("down", Role::Down)];
+                Measure::Nodes(self.look_up(role, localized("role", "角色"), roles)?)
+            }
             schema::Measure::Seconds(b) => self.between(b, place, TimeUnit::Seconds)?,
             schema::Measure::Milliseconds(b) => self.between(b, place, TimeUnit::Milliseconds)?,
             schema::Measure::Gap(client) => Measure::Gap(self.node_or_client(client)),
@@ -284,6 +293,8 @@ impl Lower {
         let solution = self.separate_steps(&table.solution);
         let pause = self.pause(table, end);
         self.reject_prints(&table.check);
+        self.reject_goals_after(end, &table.check);
+        self.reject_time_after(end, table.deadline.as_ref());
         let mistakes = self.mistakes(table, pause, end);
         let pointers = self.pointers(&table.points);
         let goals = self.goals(&table.check);
@@ -311,6 +322,7 @@ impl Lower {
             steps,
             end,
             pause,
+            deadline: table.deadline.as_ref().map(|deadline| deadline.get_ref().0),
             blind: table.blind,
             pointers,
             goals,

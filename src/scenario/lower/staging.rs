@@ -7,8 +7,9 @@ use serde_spanned::Spanned;
 use super::Lower;
 use super::groups::Naming;
 use crate::scenario::lesson::Text;
-use crate::scenario::lesson::goal::{Asks, Goal, Sent};
+use crate::scenario::lesson::goal::{Asks, Goal, GoalTime};
 use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::replies::Sent;
 use crate::scenario::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading};
 use crate::scenario::schema::{self, Words};
 use crate::scenario::vary::{Setting, check_key};
@@ -176,6 +177,29 @@ impl Lower {
         }
     }
 
+    /// Reports goals of a script that have a time of their own.
+    pub(super) fn reject_goal_times(&mut self, checks: &[Spanned<schema::Check>]) {
+        for time in times_of(checks) {
+            let problem =
+                tr!("only the goal of an exercise has a time", "只有练习的目标才能指定时间");
+            let help = tr!("a script is checked at its `end`", "脚本在它的 `end` 时刻检查");
+            self.report(time.span(), problem, help);
+        }
+    }
+
+    pub(super) fn reject_goals_after(&mut self, end: Dur, checks: &[Spanned<schema::Check>]) {
+        for time in times_of(checks) {
+            self.reject_time_after(end, Some(time));
+        }
+    }
+
+    pub(super) fn reject_time_after(&mut self, end: Dur, time: Option<&Spanned<schema::Time>>) {
+        if let Some(time) = time.filter(|time| time.get_ref().0 > end) {
+            let problem = tr!("the exercise ends before this time", "练习在这个时间之前就结束了");
+            self.report(time.span(), problem, tr!("its `end` is {end}", "它的 `end` 是 {end}"));
+        }
+    }
+
     /// Reports steps of the learner that are earlier than the pause.
     pub(super) fn reject_steps_before(&mut self, pause: Dur, steps: &[Spanned<schema::Step>]) {
         for at in steps.iter().filter_map(|step| step.get_ref().at.as_ref()) {
@@ -194,6 +218,7 @@ impl Lower {
     fn mistake(&mut self, spanned: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
         let table = spanned.get_ref();
         let steps = self.separate_steps(&table.step);
+        self.reject_goals_after(end, &table.check);
         if table.step.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.mistake.step]]",
@@ -229,10 +254,11 @@ impl Lower {
             let goal = self.goal(check);
             if goal.text.is_some() {
                 goals.push(goal);
-            } else if has_own_condition(&check.get_ref().own) {
+            } else if goal.todo.is_some() || has_own_condition(&check.get_ref().own) {
                 self.text(None, &check.span(), "goal");
             } else {
-                goals.extend(goal.expect.into_iter().map(Goal::plain));
+                let plain = |expect| Goal { time: goal.time, ..Goal::plain(expect) };
+                goals.extend(goal.expect.into_iter().map(plain));
             }
         }
         goals
@@ -242,10 +268,13 @@ impl Lower {
         let schema::Check { own, expect } = check.get_ref();
         let mut goal = Goal {
             text: self.optional_text(&own.goal, "goal"),
+            todo: self.optional_text(&own.todo, "todo"),
+            time: self.goal_time(own),
             expect: Vec::new(),
             number: own.number.as_ref().and_then(|number| self.measure(number)),
             is: own.is.map(|is| is.0),
             sent: own.sent.as_ref().and_then(|sent| self.sent(sent)),
+            replied: own.replied.0.iter().map(|word| word.get_ref().clone()).collect(),
             asks: own.asks.as_ref().and_then(|asks| self.asks(asks)),
             prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
         };
@@ -258,6 +287,19 @@ impl Lower {
             goal.expect = self.conditions(&expect, check.span());
         }
         goal
+    }
+
+    fn goal_time(&mut self, goal: &schema::Goal) -> GoalTime {
+        match (&goal.at, &goal.by) {
+            (None, None) => GoalTime::Check,
+            (Some(at), None) => GoalTime::At(at.get_ref().0),
+            (None, Some(by)) => GoalTime::By(by.get_ref().0),
+            (Some(_), Some(by)) => {
+                let problem = tr!("a goal has `at` or `by`, not both", "`at` 和 `by` 只能二选一");
+                self.report(by.span(), problem, None);
+                GoalTime::Check
+            }
+        }
     }
 
     fn asks(&mut self, spanned: &Spanned<schema::Asks>) -> Option<Asks> {
@@ -278,7 +320,15 @@ impl Lower {
     }
 }
 
+fn times_of(checks: &[Spanned<schema::Check>]) -> impl Iterator<Item = &Spanned<schema::Time>> {
+    checks.iter().map(|check| &check.get_ref().own).flat_map(|own| own.at.iter().chain(&own.by))
+}
+
 /// Returns whether a check has a condition that is not an expectation.
 fn has_own_condition(goal: &schema::Goal) -> bool {
-    goal.is.is_some() || goal.sent.is_some() || goal.asks.is_some() || goal.prints.is_some()
+    goal.is.is_some()
+        || !goal.replied.0.is_empty()
+        || goal.sent.is_some()
+        || goal.asks.is_some()
+        || goal.prints.is_some()
 }

@@ -84,8 +84,9 @@ table! {
     hints: Vec<Spanned<Text>> = "list of texts", "none", "From a first clue to the complete solution.";
     points: Words = POINTERS, "nothing", "What the stage highlights.";
     pause: Option<Spanned<Time>> = TIME, "0s", "When the run waits for the learner.";
+    deadline: Option<Spanned<Time>> = TIME, "none", "For a task that asks to prepare for something: the goals must also be met without the learner's commands after this time.";
     blind: bool = "true or false", "false", "Whether the stage shows only what the learner has asked a node.";
-    end: Option<Spanned<Time>> = TIME, "required", "When the result of the `solution` is checked. An answer that ends later is checked that much later.";
+    end: Option<Spanned<Time>> = TIME, "required", "When the result of the `solution` is checked. An answer that ends later is checked that much later, but writes are counted only up to this time.";
     step: Vec<Spanned<Step>> = "tables", "none", "Steps that happen without the learner; see `[[step]]`.";
     check: Vec<Spanned<Check>> = "tables", "required without `incident`", "What must hold at the end; see `check`.";
     solution: Vec<Spanned<Step>> = "tables", "required without `incident`", "Steps that solve it; see `[[step]]`.";
@@ -107,6 +108,8 @@ one_of! {
     Slots(Spanned<String>) = NODE, "Number of slots that the node owns.";
     Epoch(Spanned<String>) = NODE, "currentEpoch of the node.";
     Times(What) = "table", "Number of times an event happened since the cluster was formed, with the keys of `expect.order`.";
+    HostsWith(What) = "table", "Like `times`, but counts each node or client on which it happened only once.";
+    Nodes(Spanned<String>) = "word", "Number of data nodes that are `master`, `replica` or `down`.";
     Seconds(Between) = "table", "The time between two events, rounded; see `seconds`.";
     Milliseconds(Between) = "table", "The time between two events in milliseconds.";
     Gap(Spanned<String>) = "client", "The client's longest time without a successful command, in whole seconds.";

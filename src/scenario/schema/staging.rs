@@ -78,16 +78,20 @@ table! {
 table! {
     Goal = "check",
         "A goal of an exercise or a script. It also takes all keys of `expect`, and is met if all its conditions hold.";
-    goal: Option<Spanned<Text>> = TEXTS, "a description of the expectations", "The line that the learner sees.";
+    goal: Option<Spanned<Text>> = TEXTS, "a description of the expectations", "The line that the learner sees once it is met.";
+    todo: Option<Spanned<Text>> = TEXTS, "\"Still to achieve:\" and the `goal`", "The line while it is not met, worded as what remains to do.";
+    at: Option<Spanned<Time>> = TIME, "the exercise's `end` if it counts writes, or else the time of the check", "When it must hold, however late the learner acts. Only in an exercise.";
+    by: Option<Spanned<Time>> = TIME, "none", "Instead of `at`: it must hold at this time, or just before any earlier command of the learner.";
     number: Option<Spanned<Measure>> = "one measure", "the only expected count of writes or slots", "A number to show after the line; see `number`.";
     is: Option<Number> = COUNT, "any", "A condition on `number`.";
     sent: Option<Spanned<Sent>> = "table", "none", "A command was sent to any node; see `check.sent`.";
-    asks: Option<Spanned<Asks>> = "table", "none", "A node's reply to a command at the time of the check; see `check.asks`.";
+    replied: Words = "text, or list of texts", "none", "Words that one reply of any node has contained, whatever the command was. A reply that only quotes its command does not count.";
+    asks: Option<Spanned<Asks>> = "table", "none", "A node's reply to a command at the time of the goal; see `check.asks`.";
     prints: Option<Spanned<String>> = "text", "none", "Part of a line that the script prints.";
 }
 
 table! {
-    Sent = "check.sent", "For exercises in which the learner chooses the keys or the values.";
+    Sent = "check.sent", "For a task that names the command. It counts however it has reached a node: directly, through `redis-cli -c` or `--cluster call`, or in a transaction.";
     command: Option<String> = "text", "required", "Its first words, such as `MSET`.";
     keys: Option<Number> = COUNT, "any", "The number of its different keys.";
     reply: Option<String> = "text", "any", "The start of its reply, as redis-cli prints it.";

@@ -160,6 +160,22 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
             error: "an exercise has none",
         },
         Mistake {
+            replace: "sent = {",
+            by: "at = \"3s\"\nsent = {",
+            error: "ends before this time",
+        },
+        Mistake {
+            replace: "sent = {",
+            by: "at = \"2s\"\nby = \"2s\"\nsent = {",
+            error: "`at` or `by`, not both",
+        },
+        Mistake {
+            replace: "role.n4 = ",
+            by: "at = \"1s\", role.n4 = ",
+            error: "only the goal of an exercise has a time",
+        },
+        Mistake { replace: "blind = false", by: "deadline = \"3s\"", error: "its `end` is 2s" },
+        Mistake {
             replace: r#"pause = "1s""#,
             by: r#"pause = "1500ms""#,
             error: "earlier than the pause",

@@ -193,6 +193,31 @@ fn the_exam_keeps_its_result_and_offers_a_new_incident() {
 }
 
 #[test]
+fn an_unsolved_exam_can_be_handed_in_without_seeing_the_solution() {
+    let home = Home::new();
+    let mut program = home.start(Path::new("23"));
+    program.ctrl('e').run("n2> CONFIG SET maxmemory 0").sees("^S hand in").ctrl('s');
+    program.sees("Seed 1: not solved.").sees("Hints: 0.").sees("✓ n2 had reached");
+    // The result has named the other faults.
+    program.back().enter();
+    for line in program.0.solution() {
+        program.run(&line);
+    }
+    program.go_to("Your result").sees(": solved with").sees("Hints: 6.");
+}
+
+#[test]
+fn a_command_at_an_earlier_time_says_that_it_drops_the_later_ones() {
+    let home = Home::new();
+    let mut program = home.start_small();
+    let typed = program.ctrl('e').run("go 1.5").run(SOLUTION).commands();
+    program.run("go 1.2").run("PING").sees("leaves out 1 later command");
+    program.enter().sees("Not solved yet").sees("leaves out 1 later command");
+    assert_eq!(program.ctrl('z').commands(), typed);
+    program.enter().sees("Solved");
+}
+
+#[test]
 fn undo_brings_back_the_commands() {
     let home = Home::new();
     let mut program = home.start_small();

@@ -231,6 +231,10 @@ fn restores_a_lost_shard_from_a_backup() {
     update(&mut model, Msg::Line("ls".into()));
     assert_eq!(console_lines(&model).pop().expect("a file"), "/backup/n3.rdb  (1 key)");
     assert!(error(&mut model, "cp n3:dump.rdb /x").contains("`n3:dump.rdb` does not name"));
+    for target in ["n3", "n3/", "/data/7002/dump.rdb", "dump.rdb", "."] {
+        let error = error(&mut model, &format!("cp /backup/n3.rdb {target}"));
+        assert!(error.contains("type `cp /backup/n3.rdb n3:dump.rdb`"), "{target}: {error}");
+    }
     assert!(error(&mut model, "cp /backup/n3.conf n3:dump.rdb").contains("not the same kind"));
     assert!(error(&mut model, "rm n3:dump").contains("n3:dump.rdb"));
 }

@@ -16,14 +16,14 @@ use slotscope::tui::theme::{Depth, Theme};
 use super::rows;
 use crate::support::sweep;
 
-const EXAM: usize = 23;
+pub const EXAM: usize = 23;
 const EXAM_SEEDS: [u64; 10] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 7490];
 const TOO_LATE: &str = "came too late";
 
 /// A lesson's number, and the seed if it is not the lesson's own.
-type Exercise = (usize, Option<u64>);
+pub type Exercise = (usize, Option<u64>);
 
-fn exercises() -> Vec<Exercise> {
+pub fn exercises() -> Vec<Exercise> {
     let lessons = (1..=library::count()).filter(|number| *number != EXAM);
     lessons.map(|number| (number, None)).chain(EXAM_SEEDS.map(|seed| (EXAM, Some(seed)))).collect()
 }
@@ -40,13 +40,13 @@ fn at_all_times() -> Vec<(Exercise, Clock)> {
     exercises().into_iter().flat_map(|exercise| times.map(|time| (exercise, time))).collect()
 }
 
-struct Learner {
-    player: LessonPlayer,
-    assignment: Assignment,
+pub struct Learner {
+    pub player: LessonPlayer,
+    pub assignment: Assignment,
 }
 
 impl Learner {
-    fn new((number, seed): Exercise, lang: Lang) -> Learner {
+    pub fn new((number, seed): Exercise, lang: Lang) -> Learner {
         let scenario = slotscope::scenario::load(Path::new(&number.to_string())).expect("a lesson");
         let seed = seed.unwrap_or(scenario.seed);
         let player = LessonPlayer::new(&scenario, seed, lang, Theme::new(Depth::True));
@@ -70,7 +70,7 @@ impl Learner {
         learner
     }
 
-    fn send(&mut self, event: Event) {
+    pub fn send(&mut self, event: Event) {
         self.player.update(Msg::Term(event));
         self.settle();
     }
@@ -91,7 +91,7 @@ impl Learner {
     }
 
     /// Enters a line, and waits until it has finished.
-    fn enter(&mut self, line: &str) {
+    pub fn enter(&mut self, line: &str) {
         self.send(Event::Paste(line.into()));
         self.press_enter();
         while self.player.model.playing {
@@ -118,7 +118,7 @@ impl Learner {
     }
 
     /// Asks for a check, skips to its result, and returns the words of the card.
-    fn check(&mut self) -> String {
+    pub fn check(&mut self) -> String {
         self.press_enter();
         assert_ne!(self.player.current_stage(), Stage::Exercise, "no check:\n{}", self.card());
         while self.player.model.playing {
@@ -130,7 +130,7 @@ impl Learner {
         self.card()
     }
 
-    fn card(&self) -> String {
+    pub fn card(&self) -> String {
         let (width, height) = self.player.size;
         let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("in memory");
         terminal.draw(|frame| self.player.draw(frame)).expect("in memory");
@@ -142,7 +142,7 @@ impl Learner {
 
 /// Runs all cases, each of which returns what went wrong.
 #[track_caller]
-fn assert_none_wrong<T: Send>(cases: Vec<T>, run: impl Fn(T) -> Option<String> + Send + Sync) {
+pub fn assert_none_wrong<T: Send>(cases: Vec<T>, run: impl Fn(T) -> Option<String> + Send + Sync) {
     let count = cases.len();
     let wrong: Vec<String> = cases.into_par_iter().filter_map(run).collect();
     assert!(wrong.is_empty(), "{} of {count} are wrong:\n{}", wrong.len(), wrong.join("\n"));
@@ -210,7 +210,7 @@ fn read(((exercise, clock), reads): ((Exercise, Clock), &[&str])) -> Option<Stri
         }
     }
     let card = learner.check();
-    let has_repaired = exercise.0 == EXAM && !card.contains("0 of 3 faults");
+    let has_repaired = exercise.0 == EXAM && !card.contains("faults (so far: 0)");
     let is_wrong = learner.player.has_passed() || has_repaired || card.contains(TOO_LATE);
     is_wrong.then(|| format!("{exercise:?} {clock:?} {reads:?}: {card}"))
 }
@@ -314,7 +314,7 @@ const FEEDBACK: [(usize, &str, &str, &str); 24] = [
     (6, "n2> SET cart:{user:1001}", "Hint 1 of 2", "MOVED"),
     (6, "n2> GET cart:{user:1001}", "Hint 1 of 2", "MOVED"),
     (6, "go 30; n1> SET cart:{user:1001} pen", "MOVED means", "Start over to"),
-    (6, "go 30; n2> CLUSTER KEYSLOT a", "(need 2): 1 ", "Solved"),
+    (6, "go 30; n2> CLUSTER KEYSLOT a", "to two (in this run: 1)", "Solved"),
     (6, "n1> SET user:1001:cart pen", "A common prefix", "MOVED"),
     (6, "n2> SET cart:{user:1001} pen; n2> MULTI", "Solved", "Not solved"),
     (6, "n2> SET cart:{user:1001} pen; n2> SUBSCRIBE news", "Solved", "Not solved"),
@@ -327,14 +327,14 @@ const FEEDBACK: [(usize, &str, &str, &str); 24] = [
     (7, "n2> SET order:3001 paid NX XX", "Hint 1 of 2", "MOVED"),
     (8, "n1> MSET {order:1}:a 1 {order:1}:b 2", "MOVED means", "CROSSSLOT"),
     (8, "n3> MSET {order:1}:a 1 {order:1}:b", "Hint 1 of 2", "CROSSSLOT"),
-    (9, "n3> SET order:3001 x; go 100", "Goal not met: shop can write", "broke something else"),
+    (9, "n3> SET order:3001 x; go 100", "✗ Remove the cause", "broke something else"),
     (13, "s1> WAIT_FOR 30000; s2> WAIT_FOR 30000; s3> WAIT_FOR 30000", "too long", "longer"),
     (13, "s1> WAIT_FOR 30000; s2> WAIT_FOR 30000; go 60", "too long", "broke something else"),
     (13, "s1> WAIT_FOR 6000; s2> WAIT_FOR 6000; s3> WAIT_FOR 6000", "gave up before", "too long"),
     (13, "s1> WAIT_FOR 10s", "Hint 1 of 2", "gave up before"),
     (16, "go 30; s1> SENTINEL MASTERS; n1> SET cart pen", "Hint 1 of 2", "replies OK"),
     (18, "n5> CLUSTER FAILOVER", "Hint 1 of 2", "wait for n1"),
-    (21, "go 9; n1> SET {bar}bonus 5; n1> WAIT 1 0; power-loss n1", "Hint 1", "returned 0"),
+    (21, "n1> SET {bar}bonus 5; n1> WAIT 1 0; power-loss n1", "Hint 1", "returned 0"),
 ];
 
 #[test]

@@ -379,7 +379,7 @@ fn a_script_and_its_fixes_run_on_the_cluster() {
     learner
         .sees("n4> CLUSTER FAILOVER")
         .sees("It prints: n4 says OK")
-        .sees("✗ Goal not met: n4 is a master");
+        .sees("✗ Still to achieve: n4 is a master");
     let wrong = learner.press(Enter).digit_of("cluster_size");
     learner.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
     learner.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
@@ -398,7 +398,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
         (Stage::Exercise, Dur::secs(1))
     );
     learner.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
-    learner.sees("✗ Goal not met: One MSET stores two keys").sees("They are in two slots.");
+    learner.sees("✗ Still to achieve: One MSET stores two keys").sees("They are in two slots.");
     assert_eq!(learner.player.current_stage(), Stage::Advice);
     learner.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
     learner.exercise();

@@ -3,6 +3,7 @@
 //! `INSTA_UPDATE=always cargo test --test main tui` updates the screenshots.
 
 mod advice;
+mod answers;
 mod attempts;
 mod coach;
 mod console;

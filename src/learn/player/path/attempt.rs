@@ -45,6 +45,8 @@ pub(crate) struct Attempt {
     /// The indices of the hints that have been given, the latest last.
     pub(super) hints: Vec<usize>,
     pub(super) saw_solution: bool,
+    /// Whether the learner has handed in an unsolved exam, whose result names the faults.
+    pub(super) saw_faults: bool,
     /// The last check since the commands were replaced.
     pub(super) last_check: Option<Check>,
     pub(super) shows_check: bool,
@@ -93,6 +95,7 @@ impl Attempt {
         add_missing(&mut self.revealed, &other.revealed);
         add_missing(&mut self.hints, &other.hints);
         self.saw_solution |= other.saw_solution;
+        self.saw_faults |= other.saw_faults;
         self.merge_commands(other);
     }
 }

@@ -27,6 +27,8 @@ pub(crate) enum LessonInput {
     /// Check the exercise, whatever Enter would do.
     Check,
     Hint,
+    /// Check an exam, and go to its result even if it is not solved.
+    HandIn,
     /// Go to the exercise, or start it again.
     Exercise,
     /// Take back the last command, or the start of the exercise or of the lesson.

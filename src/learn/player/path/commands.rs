@@ -26,6 +26,9 @@ pub(super) struct Discarded {
     pub commands: Commands,
     /// The number of commands that took their place.
     replaced_by: usize,
+    /// How many of them a command has replaced that was typed at an earlier time.
+    #[serde(default)]
+    overwritten: usize,
 }
 
 impl Commands {
@@ -45,11 +48,29 @@ impl Attempt {
         let replaced_by = new.lines.len();
         let commands = std::mem::replace(&mut self.commands, new);
         if !commands.lines.is_empty() {
-            self.discarded.push(Discarded { commands, replaced_by });
+            self.discarded.push(Discarded { commands, replaced_by, overwritten: 0 });
         }
         if self.discarded.len() > MAX_DISCARDED {
             self.discarded.remove(0);
         }
+    }
+
+    /// Like [`Attempt::replace_commands`], after the learner has acted at an earlier time.
+    fn overwrite_commands(&mut self, new: Commands) {
+        let old = &self.commands.lines;
+        let kept = old.iter().zip(&new.lines).take_while(|(old, new)| old == new).count();
+        let overwritten = if kept < new.lines.len() { old.len() - kept } else { 0 };
+        self.replace_commands(new);
+        if let Some(discarded) = self.discarded.last_mut() {
+            discarded.overwritten = overwritten;
+        }
+    }
+
+    /// Returns the number of later commands that the last one has replaced, if there were any.
+    pub(super) fn dropped_by_last_command(&self) -> Option<usize> {
+        let discarded = self.discarded.last()?;
+        let is_last = discarded.replaced_by == self.commands.lines.len();
+        (is_last && discarded.overwritten > 0).then_some(discarded.overwritten)
     }
 
     /// Returns whether undo would bring back discarded commands.
@@ -83,7 +104,8 @@ impl Attempt {
             self.last_check.clone_from(&other.last_check);
             self.shows_check = other.shows_check;
         } else {
-            self.discarded.insert(0, Discarded { commands: theirs.clone(), replaced_by: 0 });
+            let commands = theirs.clone();
+            self.discarded.insert(0, Discarded { commands, replaced_by: 0, overwritten: 0 });
         }
     }
 }
@@ -111,7 +133,7 @@ impl LessonPath {
         if commands.begin_with(&self.attempt.commands) {
             self.attempt.commands = commands;
         } else {
-            self.attempt.replace_commands(commands);
+            self.attempt.overwrite_commands(commands);
         }
     }
 

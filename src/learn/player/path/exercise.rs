@@ -137,6 +137,10 @@ impl LessonPath {
         input: &LessonInput,
         attempt: ExerciseAttempt<'_>,
     ) {
+        if *input == LessonInput::HandIn && self.is_exam() {
+            self.hand_in(attempt);
+            return;
+        }
         let is_enter = *input == LessonInput::Enter;
         if let Some(outcome) = self.shown_check() {
             if all_met(&outcome.results) {
@@ -171,10 +175,22 @@ impl LessonPath {
         }
     }
 
+    fn hand_in(&mut self, attempt: ExerciseAttempt<'_>) {
+        if !self.is_checked(attempt) {
+            self.check_exercise(attempt);
+        }
+        self.attempt.saw_faults |= !self.has_passed();
+        self.forward();
+    }
+
+    fn use_all_hints(&mut self) {
+        self.attempt.hints = (0..self.assignment.exercise.hints.len()).collect();
+    }
+
     fn show_solution(&mut self) {
         // The solution is written for a run in which nothing else has been done.
         self.start_over(&[]);
-        self.attempt.hints = (0..self.assignment.exercise.hints.len()).collect();
+        self.use_all_hints();
         self.attempt.saw_solution = true;
     }
 
@@ -187,6 +203,10 @@ impl LessonPath {
         let earlier = self.attempt.last_check.as_ref().map_or(0, |it| it.commands.lines.len());
         let check = Check { commands: self.commands_of(attempt), earlier };
         let outcome = Arc::new(judge(&self.assignment, attempt, earlier));
+        // A result that names the faults gives away as much as the hints do.
+        if self.attempt.saw_faults {
+            self.use_all_hints();
+        }
         if all_met(&outcome.results) || !self.has_passed() {
             self.attempt.counted_check = Some(check.clone());
             self.counted_result = Some(outcome.clone());

@@ -9,6 +9,7 @@ use crate::learn::player::ink::Ink;
 use crate::learn::player::text::seconds;
 use crate::scenario::console::steps;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
+use crate::support::report::counted;
 use engine::base::{Dur, Lang, tr};
 use engine::world::plan::{Action, Step};
 
@@ -38,6 +39,9 @@ impl LessonPath {
                 solution_lines(&exercise.solution, self.assignment.exercise.pause),
                 Ink::Text,
             );
+        } else if let Some(dropped) = self.dropped_commands(lang) {
+            card.text(exercise.task.get(lang), Ink::Voice);
+            card.text(&dropped, Ink::Bad);
         } else if let Some(hint) = self.current_hint() {
             card.text(exercise.task.get(lang), Ink::Voice);
             card.text(&self.numbered_hint(hint, lang), Ink::Text);
@@ -61,7 +65,25 @@ impl LessonPath {
         if !matches!(request, ExerciseRequest::Check) {
             card.button(LessonInput::Check, words::CHECK.get(lang));
         }
+        self.add_ways_out(card, lang);
+    }
+
+    fn add_ways_out(&self, card: &mut Card, lang: Lang) {
         card.button(LessonInput::Exercise, words::START_OVER.get(lang));
+        if self.is_exam() {
+            card.button(LessonInput::HandIn, words::HAND_IN.get(lang));
+        }
+    }
+
+    /// Tells the learner that the last command, typed at an earlier time, has replaced later ones.
+    fn dropped_commands(&self, lang: Lang) -> Option<String> {
+        let count = self.attempt.dropped_by_last_command()?;
+        let commands = lang.scope(|| counted(count, "later command", "条命令"));
+        Some(tr!(
+            lang,
+            "You went back in time, so the check leaves out {commands}. `undo` reverses that.",
+            "你回到了更早的时刻，之后的 {commands}不再参与检查。输入 `undo` 可以恢复。"
+        ))
     }
 
     /// Numbers a hint among those on the same topic.
@@ -104,7 +126,9 @@ impl LessonPath {
         }
         card.heading = words::NOT_YET.get(lang).into();
         card.cue.only_typed = !attempt.actions.is_empty();
-        if let Some(comment) = self.comment_on_failure(outcome, attempt, lang) {
+        if let Some(dropped) = self.dropped_commands(lang) {
+            card.text(&dropped, Ink::Bad);
+        } else if let Some(comment) = self.comment_on_failure(outcome, attempt, lang) {
             card.text(&comment, Ink::Voice);
         }
         let enter = if let Some(steps) = &outcome.in_time {
@@ -120,7 +144,7 @@ impl LessonPath {
         } else if outcome.is_repeated && outcome.in_time.is_none() {
             card.aside(words::STILL_COUNT.get(lang));
         }
-        card.button(LessonInput::Exercise, words::START_OVER.get(lang));
+        self.add_ways_out(card, lang);
     }
 
     /// Returns what the card says about a failed check, if anything.
@@ -164,11 +188,19 @@ pub fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
 pub(crate) fn goal_line(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let line = goal_text(goal, without, lang);
     if goal.ok || goal.is_about_harm {
-        line
-    } else {
-        tr!(lang, "Goal not met: {line}", "目标未达成：{line}")
+        return goal_text(goal, without, lang);
+    }
+    let Some(todo) = goal.todo.as_ref().map(|todo| todo.get(lang)) else {
+        let text = goal_text(goal, without, lang);
+        return tr!(lang, "Still to achieve: {text}", "还需做到：{text}");
+    };
+    match &goal.number {
+        Some((measure, n)) => {
+            let n = measure.with_unit(n, lang);
+            tr!(lang, "{todo} (in this run: {n})", "{todo}（这次是 {n}）")
+        }
+        None => todo.into(),
     }
 }
 

@@ -44,6 +44,7 @@ localized! {
     GET_HINT: "get a hint", "看提示";
     GET_SOLUTION: "see the solution", "看答案";
     GIVE_UP: "go on unsolved", "跳过练习";
+    HAND_IN: "hand in", "交卷";
     START_OVER: "start over", "重新开始";
     RESTORE: "restore earlier commands", "恢复之前的命令";
     RESTART: "start the lesson again", "重学这一课";

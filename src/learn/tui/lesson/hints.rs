@@ -60,7 +60,7 @@ fn key_of(input: &LessonInput) -> &'static str {
         LessonInput::Core => "^N",
         LessonInput::Undo => "^Z",
         LessonInput::Restart => "^R",
-        LessonInput::Save => "^S",
+        LessonInput::Save | LessonInput::HandIn => "^S",
         _ => "enter",
     }
 }
@@ -74,8 +74,9 @@ fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     let mut keys = Vec::new();
     // Enter checks whenever the result may have changed.
     for button in player.card.buttons.iter().filter(|it| it.input != LessonInput::Check) {
-        // The way back to the learner's work must not be dropped from a full row.
-        let place = if button.input == LessonInput::Undo { AFTER_ENTER } else { keys.len() };
+        // The way back to the learner's work, and out of an exam, must stay in a full row.
+        let must_stay = matches!(button.input, LessonInput::Undo | LessonInput::HandIn);
+        let place = if must_stay { AFTER_ENTER } else { keys.len() };
         keys.insert(place, KeyHint { key: key_of(&button.input), label: button.label.clone() });
     }
     if player.has_next_page()

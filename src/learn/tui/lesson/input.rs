@@ -89,6 +89,7 @@ impl LessonPlayer {
             Action::Review if offers(LessonInput::Restart) => self.press(LessonInput::Restart),
             Action::Undo if self.path.takes_undo() => self.press(LessonInput::Undo),
             Action::Advice => self.press(LessonInput::Hint),
+            Action::Save if offers(LessonInput::HandIn) => self.press(LessonInput::HandIn),
             Action::Save if self.card.report.is_some() => self.save_report(),
             _ if self.allows(action) => self.send_to_model(key),
             _ => {}

@@ -333,7 +333,8 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 type Attempt = object;
 
 type Input =
-  | "enter" | "back" | "skip" | "check" | "hint" | "exercise" | "core" | "save" | "undo" | "restart"
+  | "enter" | "back" | "skip" | "check" | "hint" | "handin" | "exercise" | "core" | "save" | "undo"
+  | "restart"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {

@@ -5,6 +5,13 @@ use super::tool::Tool;
 use crate::redis::Cx;
 use crate::resp::Value;
 
+/// One node's reply to the command of `--cluster call`.
+#[derive(Clone, Debug)]
+pub struct CallReply {
+    pub words: Vec<String>,
+    pub reply: Value,
+}
+
 /// redis: redis-cli.c clusterManagerCommandCall @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Call {
@@ -33,7 +40,11 @@ impl Call {
             event => {
                 let addr = tool.addr(self.nodes[self.asked]);
                 let text = match event {
-                    Event::Reply(value) => String::from_utf8_lossy(&value.to_raw()).into_owned(),
+                    Event::Reply(reply) => {
+                        let text = String::from_utf8_lossy(&reply.to_raw()).into_owned();
+                        tool.calls.push(CallReply { words: self.words.clone(), reply });
+                        text
+                    }
                     _ => "Failed!".into(),
                 };
                 say!(tool, cx, "{addr}: {text}");

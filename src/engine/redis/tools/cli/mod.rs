@@ -39,6 +39,7 @@ mod step;
 mod tool;
 
 pub use allocate::master_range;
+pub use call::CallReply;
 pub use command::{DEFAULT_PORT, Invocation, Redirect, is_endless};
 pub use line::{ATOMIC, CommandLine, Operation, Options, has_subcommand, subcommand};
 pub use load::connect_error;
@@ -156,6 +157,11 @@ impl Admin {
     /// Returns the redirections that `-c` has followed so far.
     pub fn redirects(&self) -> &[Redirect] {
         &self.tool.redirects
+    }
+
+    /// Returns the replies that `--cluster call` has got so far.
+    pub fn calls(&self) -> &[CallReply] {
+        &self.tool.calls
     }
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {

@@ -36,6 +36,7 @@ pub(super) struct Tool {
     /// instead of headline level.
     is_routine_line: bool,
     pub redirects: Vec<command::Redirect>,
+    pub calls: Vec<call::CallReply>,
     /// Whether redis-cli only prints messages from now on, as it does after SUBSCRIBE.
     pub is_listening: bool,
     /// All complete lines of output so far.
