@@ -150,7 +150,7 @@ enum Argument<'a> {
         weight: &'a str,
     },
     Address,
-    /// Any other word, such as part of a command. Names stay as they are.
+    /// Any other word. Names stay as they are.
     Literal,
 }
 
@@ -160,7 +160,12 @@ fn subcommand_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<String> {
     let mut previous = None;
     // The operands of a subcommand follow the address of the node that it contacts.
     let mut has_address = false;
-    for word in words {
+    for (at, word) in words.iter().enumerate() {
+        if subcommand == Some("call") && has_address && !word.starts_with("--cluster") {
+            let length = words[at..].iter().take_while(|it| !it.starts_with("--cluster")).count();
+            let (command, options) = words[at..].split_at(length);
+            return [out, command_with_nodes(command, nodes), options.to_vec()].concat();
+        }
         if previous == Some("--cluster") {
             subcommand = Some(word.as_str());
         }

@@ -73,6 +73,7 @@ impl VerbLine<'_> {
         Ok(match (self.verb, self.arguments) {
             ("cut", _) => self.cut()?,
             ("heal", []) => Action::Heal { from: Vec::new(), to: Vec::new() },
+            ("heal", [word]) if word == "all" => Action::Heal { from: Vec::new(), to: Vec::new() },
             ("heal", hosts) => {
                 Action::Heal { from: self.hosts(hosts)?, to: self.hosts_except(&[]) }
             }

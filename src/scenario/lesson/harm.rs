@@ -24,8 +24,9 @@ use engine::world::journal::{Entry, FaultKind};
 
 /// Another timing, or another value of a setting, may multiply the solution's harm by this factor.
 const TOLERANCE: u64 = 2;
-/// The downtime that an answer may add to that, for example by a handover.
-const SPARE_DOWNTIME: Dur = Dur::secs(2);
+/// The downtime that an answer may add to that: a handover, or the restart of a cluster's master,
+/// which then refuses writes for a little over two seconds.
+const SPARE_DOWNTIME: Dur = Dur::secs(3);
 /// By how much an answer may exceed the slots that the solution leaves down.
 const SPARE_SLOTS_PERCENT: u64 = 10;
 /// The writes that any failover may lose by chance, because they were on their way to the replica.
@@ -193,7 +194,12 @@ fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Opt
             "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
         ));
     }
-    let (down, needed) = first_excess(runs.map(EndedRun::downtime), |_| SPARE_DOWNTIME.0)?;
+    let [mut answered, solved, untouched] = runs.map(EndedRun::downtime);
+    // A task that needs writes to be refused leaves open with which error.
+    if time_refused(&answered) <= time_refused(&solved) {
+        answered.retain(|reason, _| !matches!(reason, Reason::Refuses(_)));
+    }
+    let (down, needed) = first_excess([answered, solved, untouched], |_| SPARE_DOWNTIME.0)?;
     let down = Dur::us(down).rounded();
     let needed = Dur::us(needed).rounded();
     Some(text!(
@@ -201,6 +207,11 @@ fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Opt
          the same cause.",
         "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
     ))
+}
+
+fn time_refused(downtime: &BTreeMap<Reason, u64>) -> u64 {
+    let refusals = downtime.iter().filter(|(reason, _)| matches!(reason, Reason::Refuses(_)));
+    refusals.map(|(_, time)| time).sum()
 }
 
 /// Returns the amounts of the answer and of the solution, for the first cause by which the answer
