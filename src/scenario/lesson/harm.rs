@@ -24,8 +24,9 @@ use engine::world::journal::{Entry, FaultKind};
 
 /// Another timing, or another value of a setting, may multiply the solution's harm by this factor.
 const TOLERANCE: u64 = 2;
-/// The downtime that an answer may add to that, for example by a handover.
-const SPARE_DOWNTIME: Dur = Dur::secs(2);
+/// The downtime that an answer may add to that: a handover, or the restart of a cluster's master,
+/// which then refuses writes for a little over two seconds.
+const SPARE_DOWNTIME: Dur = Dur::secs(3);
 /// By how much an answer may exceed the slots that the solution leaves down.
 const SPARE_SLOTS_PERCENT: u64 = 10;
 /// The writes that any failover may lose by chance, because they were on their way to the replica.
@@ -43,6 +44,8 @@ pub(super) struct EndedRun {
     pub book: Book,
     /// When the learner, or the solution, has acted.
     pub acted_at: Vec<SimTime>,
+    /// The run at the times at which goals are judged, since the deployment was formed.
+    pub moments: BTreeMap<Dur, (World, Book)>,
 }
 
 /// A fault of one node or of one link.
@@ -191,7 +194,12 @@ fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Opt
             "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
         ));
     }
-    let (down, needed) = first_excess(runs.map(EndedRun::downtime), |_| SPARE_DOWNTIME.0)?;
+    let [mut answered, solved, untouched] = runs.map(EndedRun::downtime);
+    // A task that needs writes to be refused leaves open with which error.
+    if time_refused(&answered) <= time_refused(&solved) {
+        answered.retain(|reason, _| !matches!(reason, Reason::Refuses(_)));
+    }
+    let (down, needed) = first_excess([answered, solved, untouched], |_| SPARE_DOWNTIME.0)?;
     let down = Dur::us(down).rounded();
     let needed = Dur::us(needed).rounded();
     Some(text!(
@@ -199,6 +207,11 @@ fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Opt
          the same cause.",
         "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
     ))
+}
+
+fn time_refused(downtime: &BTreeMap<Reason, u64>) -> u64 {
+    let refusals = downtime.iter().filter(|(reason, _)| matches!(reason, Reason::Refuses(_)));
+    refusals.map(|(_, time)| time).sum()
 }
 
 /// Returns the amounts of the answer and of the solution, for the first cause by which the answer
@@ -272,7 +285,8 @@ fn lost_protection(answer: &World, solution: &World) -> Option<Bilingual> {
     let unprotected = unprotected_masters(answer);
     if !unprotected.is_empty() {
         let allowed = unprotected_masters(solution);
-        if unprotected.len() > allowed.len() {
+        // If the solution protects no master, the task leaves their number to the learner.
+        if unprotected.len() > allowed.len() && allowed.len() < masters(solution).len() {
             let master = answer.names.host_name(*unprotected.difference(&allowed).next()?);
             return Some(text!(
                 "If {master} died now, no replica could take over its writes.",
@@ -333,11 +347,16 @@ fn watching_sentinels(world: &World, solution: &World) -> BTreeSet<HostId> {
     watching
 }
 
+fn masters(world: &World) -> Vec<HostId> {
+    let master = |victim| if let Victim::Master(master) = victim { Some(master) } else { None };
+    Victim::all(world).into_iter().filter_map(master).collect()
+}
+
 /// Returns the masters whose death would end the service or lose data.
 fn unprotected_masters(world: &World) -> BTreeSet<HostId> {
     let mut unprotected = BTreeSet::new();
-    for victim in Victim::all(world) {
-        let Victim::Master(master) = victim else { continue };
+    for master in masters(world) {
+        let victim = Victim::Master(master);
         let mut budget = Budget::new(EVENTS_PER_MASTER + 2 * world.dispatched(), &OneByOne);
         let is_ready = !world.followers(master).is_empty()
             && matches!(
