@@ -103,6 +103,26 @@ export function attemptSteps(step, home) {
     await page.close();
   });
 
+  step("an unsolved attempt at the exam can be handed in", async () => {
+    const page = await open(`${home}#run=lessons/${EXAM}&seed=1003&exercise=1`);
+    await run(page, "start n1 n4");
+    await run(page, "n1> PING");
+    assert.match(await page.locator("body").innerText(), /PONG/);
+    await click(page, "button:text-is('hand in')");
+    const { solved, saw_solution, commands } = JSON.parse((await screen(page)).report.text);
+    assert.deepEqual([solved, saw_solution, commands.length], [false, false, 3]);
+    await page.close();
+  });
+
+  step("an attempt says when a command at an earlier time drops later ones", async () => {
+    const page = await open(`${home}#run=lessons/06-hash-slots&exercise=1`);
+    for (const line of ["go 5", "n2> SET a 1", "n2> GET a", "go 2", "PING"]) await run(page, line);
+    assert.match((await screen(page)).card, /leaves out 2 later commands/);
+    await run(page, "undo");
+    assert.deepEqual(await lines(page), ["n2> SET a 1", "n2> GET a"]);
+    await page.close();
+  });
+
   step("an attempt gets its commands back after a start over and after a link", async () => {
     const exercise = `${home}#run=lessons/06-hash-slots&exercise=1`;
     const page = await open(exercise);
