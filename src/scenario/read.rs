@@ -71,6 +71,11 @@ pub(super) fn without_paste(text: String) -> (String, Option<String>) {
 
 /// Parses the text of a scenario. `path` is used in messages.
 pub(super) fn read(path: &str, text: &str) -> ParsedFile {
+    if text.trim().is_empty() {
+        let help = tr!("`slotscope new` writes one", "可以用 `slotscope new` 生成一个");
+        let problem = Problem::new(0..0, tr!("the scenario is empty", "场景是空的"), Some(help));
+        return ParsedFile { problems: vec![problem], ..ParsedFile::default() };
+    }
     let (tree, errors) = DeTable::parse_recoverable(text);
     if !errors.is_empty() {
         if let Some(problem) = syntax::wrong_kind_of_file(path, text) {

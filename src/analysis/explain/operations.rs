@@ -8,7 +8,7 @@ use crate::analysis::account::operations::{
 };
 use crate::support::report::counted;
 use engine::base::tr;
-use engine::check::Outcome;
+use engine::check::{Outcome, ledger::UndoneFlush};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::blocker::CommandBlocker;
@@ -19,8 +19,8 @@ const MAX_VERBOSE_SENTENCES: usize = 20;
 /// A longer sentence of a server, such as the error of a script, is cut.
 const MAX_QUOTE_CHARS: usize = 200;
 
-/// Names the commands that have failed or are not done, and the shutdowns that have waited in vain.
-/// The errors of a lesson are deliberate, so only its story has them.
+/// Names the commands that have failed, are not done or were undone, and the shutdowns that have
+/// waited in vain. The errors of a lesson are deliberate, so only its story has them.
 pub(crate) fn unfinished(
     outcome: &Outcome,
     operations: &Operations,
@@ -47,6 +47,13 @@ pub(crate) fn unfinished(
     if others > 0 {
         let others = counted(others, "other command", "条命令");
         sentences.push(tr!("{others} did not succeed either.", "另有 {others}没有成功。"));
+    }
+    for &UndoneFlush { master, successor } in &outcome.book.undone_flushes {
+        let [master, successor] = [master, successor].map(|host| w.names.host_name(host));
+        sentences.push(tr!(
+            "The flush of {master} was undone, because {successor} took over without it.",
+            "{successor} 还没收到清空命令就接管了，所以 {master} 上清空的数据又回来了。"
+        ));
     }
     sentences.extend(shutdown_sentence(w, &operations.shutdown_timeouts));
     (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))

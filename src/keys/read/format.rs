@@ -118,7 +118,7 @@ pub fn count(
         mistake = wrong_file::wide_table(&list.start);
     }
     if let Some(what) = mistake {
-        return Err(wrong_file::refusal(what));
+        return Err(wrong_file::refusal_of(&list.start, what));
     }
     if format == ListFormat::Lines || (format == ListFormat::Table && list.is_pasted()) {
         list.strip_paste_noise();

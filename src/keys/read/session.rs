@@ -47,7 +47,13 @@ pub fn keep_only_keys(list: &mut KeyList<'_>) -> Result<bool, InputError> {
     for (index, (at, question)) in prompts.iter().enumerate() {
         let end = prompts.get(index + 1).map_or(lines.len(), |(next, _)| *next);
         let reply = Vec::from_iter((at + 1..end).filter(is_output));
-        if let Some(&first) = reply.first() {
+        let is_repeated = || prompts[index + 1..].iter().any(|(_, later)| later == question);
+        if let [only] = reply[..]
+            && lines[only].starts_with(b"(error) ")
+            && is_repeated()
+        {
+            removed.push(only);
+        } else if let Some(&first) = reply.first() {
             removed.extend(&reply[..lines_without_keys(question, lines[first], reply.len())]);
         }
         knows_commands |= !question.command.is_empty() && !question.is_filtered
@@ -64,7 +70,7 @@ pub fn keep_only_keys(list: &mut KeyList<'_>) -> Result<bool, InputError> {
     if !has_scan && !(0..lines.len()).filter(is_kept).any(|at| is_output(&at)) {
         let reply = tr!("a reply such as that to PING or DBSIZE", "类似 PING 或 DBSIZE 的响应");
         let what = wrong_file::known(&list.start).unwrap_or_else(|| wrong_file::not_keys(&reply));
-        return Err(wrong_file::refusal(what));
+        return Err(wrong_file::refusal_of(&list.start, what));
     }
     list.notes.push(tr!(
         "ignored lines that are not keys, starting with line {}; --raw keeps all",

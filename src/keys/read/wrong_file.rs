@@ -7,7 +7,7 @@ use super::reply::{Item, is_number, items};
 use super::{InputError, cluster_info};
 use crate::keys::display_key;
 use engine::base::tr;
-use engine::params::{directive, without_echoed_arguments};
+use engine::params::{blank_secrets, directive, without_echoed_arguments};
 use engine::redis_output::paste::{Kind, kind};
 
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
@@ -114,6 +114,12 @@ pub(super) fn wide_table(sample: &[u8]) -> Option<String> {
             "第一行的单元格超过 {MAX_SEPARATORS} 个：请让每个键各占一行，并删去其他列"
         )
     })
+}
+
+/// Like [`refusal`], but does not suggest --raw if that would print a password as a key.
+pub(super) fn refusal_of(sample: &[u8], what: String) -> InputError {
+    let has_secret = String::from_utf8_lossy(sample).lines().any(|it| blank_secrets(it) != it);
+    if has_secret { InputError::Other(what) } else { refusal(what) }
 }
 
 pub(super) fn refusal(what: String) -> InputError {

@@ -246,7 +246,7 @@ fn steps(out: &mut Toml, draft: &Draft) {
         out.table("[[step]]", comment);
         out.key("at", time(end), None);
         out.key("do.crash", quoted("n1"), None);
-        end = end + watch;
+        end += watch;
     }
     out.table(
         "[[step]]",

@@ -2,7 +2,7 @@
 
 use toml::Table;
 
-use super::keys::{SUSPECT_AFTER, directive_at, path_of};
+use super::keys::{directive_at, path_of};
 use super::{Setting, time_unit};
 use crate::scenario::Directives;
 use crate::support::files::shell_quote;
@@ -37,8 +37,6 @@ pub(super) fn check_unit(setting: &Setting, file: &Table) -> Result<(), Error> {
     };
     let units: &[&str] = if is_timeout && number <= MAX_SECONDS {
         &["s", "ms"]
-    } else if setting.key == SUSPECT_AFTER {
-        &["ms"]
     } else if is_size && number <= MAX_MEGABYTES {
         &["mb", "gb", "b"]
     } else {
@@ -52,8 +50,8 @@ pub(super) fn check_unit(setting: &Setting, file: &Table) -> Result<(), Error> {
 pub(super) fn correction(setting: &Setting, works: &dyn Fn(&[Setting]) -> bool) -> Option<Error> {
     let Setting { key, value } = setting;
     let works_as = |value: String| works(&[Setting { key: key.clone(), value }]);
-    let is_number = value.starts_with(|c: char| c.is_ascii_digit()) && value.parse::<f64>().is_ok();
     let is_range = value.starts_with(|c: char| c.is_ascii_digit()) && value.contains("..");
+    let is_number = !is_range && value.split('.').all(|part| part.parse::<u64>().is_ok());
     let items = value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(value);
     let is_list = items.contains([',', '，']) && !items.contains(['[', '{']);
     if !(is_number || is_range || is_list) || works_as(value.clone()) {

@@ -28,8 +28,10 @@ fn a_master_that_blocks_in_a_flush_is_replaced_and_its_data_is_back() {
         let run = flush(command, role).holds_on_the_model(version);
         if role == "master" {
             run.lacks(&["wiped"]);
+            run.has(&["The flush of n1 was undone"]);
         } else {
             run.has(&["wiped"]);
+            run.lacks(&["undone"]);
         }
     }
 }

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::data::Shortfall;
+use super::data::{Shortfall, UndoneFlush};
 use super::loss::{Loss, LossCourse, OwnerChange};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRange, WriteRecord};
@@ -43,6 +43,7 @@ pub struct Book {
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
     pub(super) shortfalls: Vec<Shortfall>,
+    pub undone_flushes: Vec<UndoneFlush>,
     /// By their index in [`World::command_writes`].
     pub(super) commands_lost_in_changes: BTreeMap<usize, Loss>,
     /// When [`Book::close`] last settled all writes.

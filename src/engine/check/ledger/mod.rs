@@ -35,7 +35,7 @@ use crate::world::{World, host::Program};
 
 pub use book::Book;
 pub use cause::Cause;
-pub use data::{LostData, watches_data};
+pub use data::{LostData, UndoneFlush, watches_data};
 pub use loss::{Loss, LossCourse};
 pub use requests::{ClientSample, ClientState, RequestCounts, RequestHistory, SUCCESS_PERIOD};
 pub use tally::{LossGroup, WriterLoss};

@@ -7,6 +7,10 @@ use crate::redis::rules::Rules;
 /// Tells a server that its background thread has freed the flushed data.
 pub(super) const FREED: Timer = Timer::Tick(1);
 
+pub(crate) fn is_flush(command: &[u8]) -> bool {
+    command.eq_ignore_ascii_case(b"FLUSHALL") || command.eq_ignore_ascii_case(b"FLUSHDB")
+}
+
 /// Who waits until flushed data has been freed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FlushWait {

@@ -3,15 +3,10 @@
 use super::{MishapKind, UPTIME, files};
 use crate::base::{Dur, Id as _, SimTime};
 use crate::real_server::wire::{NEVER, Note};
-use crate::redis::server::flush::FlushWait;
-use crate::redis::{Effect, Timer, request::Command};
+use crate::redis::server::flush::{FlushWait, is_flush};
+use crate::redis::{Effect, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId};
 use crate::world::{World, host::Program, turn::context};
-
-fn is_flush(request: &Command) -> bool {
-    let names: [&[u8]; 2] = [b"FLUSHALL", b"FLUSHDB"];
-    request.first().is_some_and(|word| names.iter().any(|name| word.eq_ignore_ascii_case(name)))
-}
 
 impl World {
     /// Turns the notes of a process into effects. Returns the connections on which it has turned
@@ -78,7 +73,7 @@ impl World {
             }
             if !reply.is_error() {
                 process.writes.note_command(request, reply);
-                if is_flush(request)
+                if request.first().is_some_and(|name| is_flush(name))
                     && reply.as_str() == Some("OK")
                     && std::mem::take(&mut process.holds_data)
                     && FlushWait::of(&request[1..], &process.conf, cx.rules)

@@ -31,7 +31,7 @@ impl Shell<'_, '_> {
         let time = Dur::parse(text).or_else(|_| Dur::parse(&format!("{text}s")));
         let Some(time) = time.ok().filter(|&time| time <= LONGEST_PAUSE) else { return false };
         if !self.is_in_doubt && !self.is_in_job {
-            self.container.slept = self.container.slept + time;
+            self.container.slept += time;
         }
         true
     }
