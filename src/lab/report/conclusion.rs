@@ -303,10 +303,13 @@ fn without_winner<'a>(study: &'a Study<'a>) -> Sentence<'a> {
     };
     let may_hide_effect =
         |spot: &_| matches!(spot, BlindSpot::NotSimulated | BlindSpot::EndedEarly);
-    if no_effect::are_all_equal(study) && !study.blind_spots.iter().any(may_hide_effect) {
-        return sentence;
-    }
     let faults = counted(study.drills(), "standard fault", "种标准故障");
+    if no_effect::are_all_equal(study) && !study.blind_spots.iter().any(may_hide_effect) {
+        if study.drills() < 2 {
+            return sentence;
+        }
+        return sentence.after(&tr!("That holds under {faults}.", "{faults}下都是如此。"));
+    }
     sentence.after(&if !study.blind_spots.is_empty() {
         tr!("No verdict.", "没有结论。")
     } else if study.drills() > 0 {
