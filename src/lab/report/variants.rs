@@ -58,13 +58,14 @@ impl Variants {
             // The machine that merges folders may lack the scenario's configuration files.
             let source = provenance.source(grid.scenario_of(point));
             let Ok(scenario) = load(&source, &settings) else { continue };
-            for Setting { key, .. } in settings.iter().filter(|_| is_complete) {
-                match switched_off(key, &scenario.plan) {
-                    Some(switch) if point == 0 => variants.dormant.insert(key.clone(), switch),
-                    Some(_) => None,
-                    None => variants.dormant.remove(key),
-                };
+            if point == 0 && is_complete {
+                for Setting { key, .. } in &settings {
+                    if let Some(switch) = switched_off(key, &scenario.plan) {
+                        variants.dormant.insert(key.clone(), switch);
+                    }
+                }
             }
+            variants.dormant.retain(|key, _| switched_off(key, &scenario.plan).is_some());
             let is_real = !provenance.programs.is_empty();
             let server = version_names(&scenario.plan);
             if !is_real && !variants.servers.contains(&server) {

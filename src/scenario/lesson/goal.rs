@@ -172,7 +172,8 @@ impl Goal {
             is_right && !failed.is_empty() && !failed.iter().any(is_measured)
         };
         let has_dropped_number = number.take_if(is_misleading).is_some();
-        let own_text = self.text.as_ref().filter(|_| self.todo.is_some() || !has_dropped_number);
+        let own_text =
+            if has_dropped_number && self.todo.is_none() { None } else { self.text.as_ref() };
         let (text, seen) = match (own_text, failed.first().copied().or(self.expect.first())) {
             (None, Some(expect)) => {
                 let en = holds(world, book, at, expect, Lang::En);

@@ -234,9 +234,10 @@ fn check_releases(setting: &Setting, directive: &Directive, plan: &Plan) -> Resu
         strange_to(version.release(), directive.name).is_none()
             && has_value(version.release(), directive.name, &setting.value)
     };
-    let Some(&version) = versions.first().filter(|_| !versions.iter().any(works_in)) else {
+    if versions.iter().any(works_in) {
         return Ok(());
-    };
+    }
+    let Some(&version) = versions.first() else { return Ok(()) };
     let has_directive = strange_to(version.release(), directive.name).is_none();
     let name = if has_directive { setting.to_string() } else { setting.key.clone() };
     let mut others = Vec::from_iter(Version::ALL.into_iter().filter(works_in));

@@ -116,7 +116,10 @@ impl Credentials {
     fn assume_match(&mut self, login: &Login, accepted: &[String]) {
         let sent = self.resolved(&login.password);
         let accepted = Vec::from_iter(accepted.iter().map(|it| self.resolved(it)));
-        let Some(first) = accepted.first().filter(|_| !accepted.contains(&sent)) else { return };
+        if accepted.contains(&sent) {
+            return;
+        }
+        let Some(first) = accepted.first() else { return };
         if self.unknown.remove(&sent) {
             self.assumed.insert(sent, first.clone());
         } else if let Some(open) = accepted.iter().find_map(|it| self.unknown.take(it)) {
@@ -173,7 +176,7 @@ impl Credentials {
 
     fn password_of_shard(&self, shard: &Shard<'_, '_>) -> Option<String> {
         let required = |node: &&ServerCopy<'_>| {
-            self.value(node.server, REQUIREPASS).filter(|_| !node.container.is_uncertain)
+            if node.container.is_uncertain { None } else { self.value(node.server, REQUIREPASS) }
         };
         let of_master = required(&shard.nodes[0]);
         if shard.nodes[0].has_known_logins() {
@@ -328,8 +331,8 @@ impl Credentials {
 /// Returns the text of a line. The outputs of all programs look alike, so a password that is such
 /// an output gets the words before it, and then equals only those in the same place.
 fn with_distinct_unknowns(line: &ConfigLine) -> String {
-    let subject = line.arguments.first().filter(|_| line.arguments.len() > 1);
-    let place = format!("{}-{}", line.name, subject.map_or("", String::as_str));
+    let subject = if let [first, _, ..] = &line.arguments[..] { first.as_str() } else { "" };
+    let place = format!("{}-{subject}", line.name);
     let mut mark = |secret, text: &str| {
         (secret == Secret::Password && has_program_output(text))
             .then(|| format!("{place}-{UNKNOWN}"))

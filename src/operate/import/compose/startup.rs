@@ -121,7 +121,9 @@ fn failures(container: &Container<'_>, server: &ServerConfig) -> Vec<Failure> {
             failures.push(Failure { reason: reported_by("Redis", &message), is_unknown_name });
         }
     }
-    if let Some(port) = server.tls_port().filter(|_| server.has_port_conflict()) {
+    if server.has_port_conflict()
+        && let Some(port) = server.tls_port()
+    {
         failures.push(Failure::certain(tr!(
             "`port` and `tls-port` are both {port}. Set `port 0` to accept only TLS.",
             "`port` 和 `tls-port` 都是 {port}。如果只接受 TLS 连接，请设置 `port 0`。"

@@ -51,8 +51,10 @@ impl Server {
         conn: ConnId,
         error: &str,
     ) -> bool {
-        let is_oom = Refusal::of(error) == Refusal::OutOfMemory;
-        let Some(i) = self.job_on(conn).filter(|_| is_oom) else { return false };
+        if Refusal::of(error) != Refusal::OutOfMemory {
+            return false;
+        }
+        let Some(i) = self.job_on(conn) else { return false };
         let about = self.slot_migrations.jobs[i].description.clone();
         warning!(cx, "Slot migration {about} failed due to OOM");
         self.fail_job(cx, i, "Ran out of memory (OOM) during slot import");
