@@ -54,7 +54,9 @@ fn a_directive_decides_about_a_flush_without_an_option() {
 
 #[test]
 fn a_flush_in_a_script_blocks_later_redis_too() {
-    flush(r#"EVAL "redis.call([[FLUSHALL]])" 0"#, "master").holds_on_the_model("redis-8.8");
+    flush(r#"EVAL "redis.call([[FLUSHALL]])" 0"#, "master")
+        .holds_on_the_model("redis-8.8")
+        .has(&["The flush of n1 was undone"]);
 }
 
 #[test]

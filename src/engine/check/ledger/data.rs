@@ -68,7 +68,8 @@ fn has_just_imported(w: &World, host: HostId) -> bool {
 fn has_executed_flush(w: &World, host: HostId) -> bool {
     w.trace.events.iter().any(|event| match &event.fact {
         Fact::Command { text, reply } if event.host == host && !reply.starts_with("(error)") => {
-            is_flush(text.split(' ').next().unwrap_or_default().as_bytes())
+            // It may be in a script.
+            text.split(|c: char| !c.is_ascii_alphabetic()).any(|word| is_flush(word.as_bytes()))
         }
         _ => false,
     })
