@@ -48,15 +48,24 @@ pub(crate) fn unfinished(
         let others = counted(others, "other command", "条命令");
         sentences.push(tr!("{others} did not succeed either.", "另有 {others}没有成功。"));
     }
-    for &UndoneFlush { master, successor } in &outcome.book.undone_flushes {
-        let [master, successor] = [master, successor].map(|host| w.names.host_name(host));
-        sentences.push(tr!(
-            "The flush of {master} was undone, because {successor} took over without it.",
-            "{successor} 还没收到清空命令就接管了，所以 {master} 上清空的数据又回来了。"
-        ));
-    }
+    sentences.extend(outcome.book.undone_flushes.iter().map(|flush| flush_sentence(w, *flush)));
     sentences.extend(shutdown_sentence(w, &operations.shutdown_timeouts));
     (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+}
+
+fn flush_sentence(w: &World, flush: UndoneFlush) -> String {
+    let master = w.names.host_name(flush.master);
+    if flush.successor == flush.master {
+        return tr!(
+            "The flush of {master} was undone, because it restarted from an older dump.",
+            "{master} 重启时加载了较早的 RDB 文件，所以清空的数据又回来了。"
+        );
+    }
+    let successor = w.names.host_name(flush.successor);
+    tr!(
+        "The flush of {master} was undone, because {successor} took over without it.",
+        "{successor} 没有收到清空命令就接管了，所以 {master} 上清空的数据又回来了。"
+    )
 }
 
 /// Returns whether a migration is done although its target has rejected a part of it.

@@ -498,6 +498,8 @@ pub enum Fact {
     CachedMasterMade,
 
     // ---- shutdown and saving -------------------------------------------------------------------
+    /// This master has deleted data with FLUSHALL or FLUSHDB.
+    Flushed,
     /// The process was asked to shut down.
     ShutdownRequested,
     /// Shutdown is waiting for lagging replicas to catch up.

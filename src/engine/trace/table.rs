@@ -696,6 +696,7 @@ facts! { names, lang;
         "hopes to resume from its own history", "希望从自己的复制历史继续同步";
 
     // ---- shutdown and saving
+    Flushed => Account Process, "flushes its data", "清空数据";
     ShutdownRequested => Notice Process, log Warning "User requested shutdown...",
         "is asked to shut down", "被要求关闭";
     ShutdownWaiting => Notice Process, log Notice "Waiting for replicas before shutting down.",

@@ -10,7 +10,8 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::data::{Shortfall, UndoneFlush};
+use super::data::Shortfall;
+use super::flushes::{Flush, UndoneFlush};
 use super::loss::{Loss, LossCourse, OwnerChange};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRange, WriteRecord};
@@ -43,6 +44,7 @@ pub struct Book {
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
     pub(super) shortfalls: Vec<Shortfall>,
+    pub(super) flushes: Vec<Flush>,
     pub undone_flushes: Vec<UndoneFlush>,
     /// By their index in [`World::command_writes`].
     pub(super) commands_lost_in_changes: BTreeMap<usize, Loss>,
@@ -73,6 +75,7 @@ struct News {
     has_started_server: bool,
     fixes_started: Vec<HostId>,
     tools_ended: Vec<HostId>,
+    flushed: Vec<HostId>,
 }
 
 impl Book {
@@ -92,6 +95,9 @@ impl Book {
             self.has_begun = w.formed_at.is_some();
         } else if !moves.is_empty() {
             self.apply_moves(w, &moves);
+        }
+        for &host in &news.flushed {
+            self.note_flush(w, host);
         }
         self.verify_late_writes(w);
         if news.has_started_server {
@@ -162,6 +168,7 @@ impl Book {
             match &e.fact {
                 Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
                 Fact::Command { text, .. } => news.may_have_deleted |= may_delete(text),
+                Fact::Flushed => news.flushed.push(e.host),
                 Fact::SyncDone => news.has_copied_master = true,
                 Fact::DirtySlotsDeleted { .. } => news.has_dropped_slots = true,
                 Fact::Ready { .. } => news.has_started_server = true,
@@ -211,6 +218,7 @@ impl Book {
         for change in &groups {
             self.compare_data(w, change);
             self.compare_commands(w, change);
+            self.compare_flushes(w, change);
         }
         for (host, app) in apps(w) {
             let mut record = self.records.remove(&host).unwrap_or_default();

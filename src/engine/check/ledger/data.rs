@@ -7,7 +7,6 @@ use super::loss::OwnerChange;
 use super::{Book, Cause};
 use crate::base::{Bytes, SimTime};
 use crate::redis::data::keyspace::{Databases, Object};
-use crate::redis::server::flush::is_flush;
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
 use crate::world::{World, plan::Plan};
@@ -25,13 +24,6 @@ pub struct LostData {
     pub is_wiped: bool,
     /// Whether the master has imported slots without this data.
     pub is_left_behind: bool,
-}
-
-/// A master has flushed its declared data, and was replaced by a replica that still had it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UndoneFlush {
-    pub master: HostId,
-    pub successor: HostId,
 }
 
 /// What an owner lacked of the data that its slots had.
@@ -65,16 +57,6 @@ fn has_just_imported(w: &World, host: HostId) -> bool {
     latest.any(|event| event.host == host && matches!(event.fact, Fact::SlotMoveTaken { .. }))
 }
 
-fn has_executed_flush(w: &World, host: HostId) -> bool {
-    w.trace.events.iter().any(|event| match &event.fact {
-        Fact::Command { text, reply } if event.host == host && !reply.starts_with("(error)") => {
-            // It may be in a script.
-            text.split(|c: char| !c.is_ascii_alphabetic()).any(|word| is_flush(word.as_bytes()))
-        }
-        _ => false,
-    })
-}
-
 /// Returns whether this slot was imported without its declared data.
 fn has_empty_slot(data: &Databases, slot: u16) -> bool {
     data.slots_without_ballast().is_some_and(|slots| slots.contains(slot))
@@ -98,20 +80,12 @@ fn compares_keys(plan: &Plan) -> bool {
 impl Book {
     /// Compares the data of a new owner with that of its predecessor.
     pub(super) fn compare_data(&mut self, w: &World, change: &OwnerChange) {
-        let (Some(from), Some(data)) = (change.from, w.db(change.to.host)) else { return };
+        let (Some(_), Some(data)) = (change.from, w.db(change.to.host)) else { return };
         let is_left_behind =
             has_just_imported(w, change.to.host) && change.cause == Cause::LeftBehind;
         // Any other reshard moves the keys one by one.
         if change.cause == Cause::LeftBehind && !is_left_behind {
             return;
-        }
-        if change.cause != Cause::LeftBehind
-            && from.host != change.to.host
-            && data.ballast.bytes > 0
-            && change.old_data(w).is_some_and(has_lost_ballast)
-            && has_executed_flush(w, from.host)
-        {
-            self.undone_flushes.push(UndoneFlush { master: from.host, successor: change.to.host });
         }
         let first_slot = change.slots[0];
         let is_empty = is_left_behind && has_empty_slot(data, first_slot);

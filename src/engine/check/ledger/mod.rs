@@ -14,6 +14,7 @@ mod book;
 mod cause;
 mod commands;
 mod data;
+mod flushes;
 mod listed;
 mod loss;
 pub(super) mod owners;
@@ -35,7 +36,8 @@ use crate::world::{World, host::Program};
 
 pub use book::Book;
 pub use cause::Cause;
-pub use data::{LostData, UndoneFlush, watches_data};
+pub use data::{LostData, watches_data};
+pub use flushes::UndoneFlush;
 pub use loss::{Loss, LossCourse};
 pub use requests::{ClientSample, ClientState, RequestCounts, RequestHistory, SUCCESS_PERIOD};
 pub use tally::{LossGroup, WriterLoss};

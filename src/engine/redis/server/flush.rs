@@ -3,13 +3,10 @@
 use super::command::{Caller, NoReply, Reply};
 use super::{Bytes, Config, ConnId, Cx, Server, Timer, Value};
 use crate::redis::rules::Rules;
+use crate::trace::{Fact, Level};
 
 /// Tells a server that its background thread has freed the flushed data.
 pub(super) const FREED: Timer = Timer::Tick(1);
-
-pub(crate) fn is_flush(command: &[u8]) -> bool {
-    command.eq_ignore_ascii_case(b"FLUSHALL") || command.eq_ignore_ascii_case(b"FLUSHDB")
-}
 
 /// Who waits until flushed data has been freed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +56,14 @@ impl LazyFree {
 }
 
 impl Server {
+    /// Counts the keys that a flush deletes as changes.
+    pub(crate) fn count_flushed(&mut self, cx: &mut Cx<'_>, keys: u64) {
+        self.dirty += keys;
+        if keys > 0 && self.is_master() {
+            cx.note(Level::Account, || Fact::Flushed);
+        }
+    }
+
     /// Takes the time to free `keys` declared keys, and returns the reply to the flush.
     ///
     /// redis: flushCommandCommon @8.4

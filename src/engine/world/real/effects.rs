@@ -3,10 +3,14 @@
 use super::{MishapKind, UPTIME, files};
 use crate::base::{Dur, Id as _, SimTime};
 use crate::real_server::wire::{NEVER, Note};
-use crate::redis::server::flush::{FlushWait, is_flush};
+use crate::redis::server::flush::FlushWait;
 use crate::redis::{Effect, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId};
 use crate::world::{World, host::Program, turn::context};
+
+fn is_flush(command: &[u8]) -> bool {
+    command.eq_ignore_ascii_case(b"FLUSHALL") || command.eq_ignore_ascii_case(b"FLUSHDB")
+}
 
 impl World {
     /// Turns the notes of a process into effects. Returns the connections on which it has turned

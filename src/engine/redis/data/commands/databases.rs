@@ -181,7 +181,7 @@ pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
     };
     server.signal_flushed_db(cx.now.ms());
     let declared_keys = if server.db.selected_number() == 0 { server.db.drop_ballast() } else { 0 };
-    server.dirty += server.db.len() + declared_keys;
+    server.count_flushed(cx, server.db.len() + declared_keys);
     server.db.clear();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;
@@ -194,7 +194,7 @@ pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
         return refuse(SYNTAX);
     };
     server.signal_replaced_data(None, cx.now.ms());
-    server.dirty += server.db.total_keys();
+    server.count_flushed(cx, server.db.total_keys());
     let declared_keys = server.db.ballast.keys;
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);
