@@ -39,7 +39,7 @@ enum Input<'a> {
     Stance(&'a Stance),
     Network(&'a Network<'a>),
     Mark(Activity),
-    /// What it thought of the victim before the failover began.
+    /// What it thinks of the victim. Not every change of mind is a mark of the failover.
     Opinion(Option<Activity>),
     Wiped,
     /// A slow command blocks it until then.
@@ -188,9 +188,7 @@ impl<'a, 's> Histories<'a, 's> {
             let Attempt { victim, began, .. } = story.attempt;
             let opinions = self.scene.lanes.lanes[victim].opinions.iter();
             let mut cleared_at = None;
-            for &(at, _, is_fail) in
-                opinions.filter(|(at, holder, _)| *holder == host && *at < began)
-            {
+            for &(at, _, is_fail) in opinions.filter(|(_, holder, _)| *holder == host) {
                 // A sentinel clears ODOWN after SDOWN, which leaves no suspicion behind.
                 let opinion = match is_fail.filter(|_| cleared_at != Some(at)) {
                     Some(true) => Some(Activity::Condemns(victim)),

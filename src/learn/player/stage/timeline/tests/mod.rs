@@ -220,7 +220,13 @@ fn assert_true_bands(runs: Vec<(String, Scenario, u64)>) {
 
 #[test]
 fn bands_of_built_in_scenarios_are_true_and_complete() {
-    let sample = ["wait-is-no-promise", "frozen-master", "sentinel/tilt", "takeover-conflict"];
+    let sample = [
+        "wait-is-no-promise",
+        "frozen-master",
+        "sentinel/tilt",
+        "takeover-conflict",
+        "promoted-replica-dies",
+    ];
     let is_sampled = |path: &String| sample.iter().any(|it| library::inside(path).ends_with(it));
     let paths = library::all_paths().filter(|path| sweep::choose(is_sampled(path), true));
     let load = |path: String| Some((path.clone(), Scenario::load(path.as_ref()).ok()?));
