@@ -55,7 +55,10 @@ impl Catalogue {
             other => panic!("unknown effect {other}"),
         };
         // A few faults give no advice.
-        let has_opening = options.contains("fault=") || unwrapped(&review.out).starts_with(opening);
+        let text = unwrapped(&review.out);
+        let is_same =
+            change.effect == "none" && text.starts_with("All scenarios gave the same runs");
+        let has_opening = options.contains("fault=") || text.starts_with(opening) || is_same;
         let is_right = has_opening && review.code == Some(code);
         (!is_right).then(|| format!("{} ({}):\n{}", change.name, change.effect, review.text()))
     }

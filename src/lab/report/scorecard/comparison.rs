@@ -6,6 +6,7 @@
 
 use super::finding::{JUMP, PairCounts, SIZEABLE};
 use super::{Amount, Finding, Row, Side, Strength};
+use crate::lab::metric::Metric;
 
 /// The number of upper groups that get a test.
 const MAX_LEVELS: usize = 2;
@@ -136,6 +137,11 @@ impl Row {
         }
         let high = self.weight(a);
         let low = self.weight(b);
+        // Refusing a write is no worse than acknowledging it and then losing it.
+        let saved = (b.lost_writes - a.lost_writes).max(0.0);
+        if self.metric == Metric::FailedRequests && !self.is_noticeable(high - saved, low) {
+            return false;
+        }
         self.is_noticeable(high, low) && level.is_none_or(|level| low < level && level <= high)
     }
 

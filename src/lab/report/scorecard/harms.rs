@@ -94,7 +94,8 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
             }
             let never_recovers = metric::never_recovers(&row.metrics);
             let is_final = value.exact().is_some() && metric::has_recovered(&row.metrics);
-            Some(Amount { trial: row.trial, value, pause, never_recovers, is_final })
+            let lost_writes = row.value(&Metric::Lost).map_or(0.0, Value::low);
+            Some(Amount { trial: row.trial, value, pause, lost_writes, never_recovers, is_final })
         };
         sides.push(Side {
             variant,

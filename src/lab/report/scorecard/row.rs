@@ -51,6 +51,7 @@ pub(crate) struct Amount {
     /// A gap that is no harm, and so has the value zero. Comparisons still need it, because a trial
     /// with trouble may have no longer one.
     pub pause: f64,
+    pub lost_writes: f64,
     pub never_recovers: bool,
     /// Whether the trial had recovered, and the value is exact. Only then can no more harm follow.
     pub is_final: bool,

@@ -293,7 +293,14 @@ fn a_trial_that_never_recovers_counts_as_the_longest_in_a_median() {
             let never_recovers = trial < endless;
             let value =
                 if never_recovers { Value::AtLeast(120.0) } else { Value::Exact(trial as f64) };
-            Amount { trial, value, pause: 0.0, never_recovers, is_final: !never_recovers }
+            Amount {
+                trial,
+                value,
+                pause: 0.0,
+                lost_writes: 0.0,
+                never_recovers,
+                is_final: !never_recovers,
+            }
         };
         let trials = (0..9).map(amount).collect();
         Side { variant: 0, point: 0, trials, has_run: true, has_formed: true }.typical()
@@ -366,5 +373,25 @@ fn the_intervals_of_quantiles_hold_as_often_as_they_say() {
                 assert!(seen >= stated - error, "q {q} of {trials} trials: {seen} < {stated}");
             }
         }
+    }
+}
+
+#[test]
+fn more_failed_requests_are_worse_unless_they_replace_lost_writes() {
+    let variant = |failed: f64, lost: f64| {
+        let values =
+            [(Metric::Recovered, 1.0), (Metric::FailedRequests, failed), (Metric::Lost, lost)];
+        let metrics = Metrics::from_iter(values.map(|(metric, n)| (metric.name(), Some(n))));
+        let row = |trial| TrialRow { trial, metrics: metrics.clone(), ..TrialRow::default() };
+        Vec::from_iter((0..20).map(row))
+    };
+    let before = variant(100.0, 300.0);
+    for (failed, lost, is_worse) in
+        [(300.0, 100.0, false), (400.0, 100.0, true), (110.0, 300.0, true)]
+    {
+        let after = variant(failed, lost);
+        let case = Case { fault: None, variants: vec![(0, &before[..]), (1, &after[..])] };
+        let scorecard = Scorecard::new(&[case], &[]);
+        assert_eq!(scorecard.first_worse().is_some(), is_worse, "{failed} failed, {lost} lost");
     }
 }
