@@ -137,9 +137,12 @@ impl Row {
         }
         let high = self.weight(a);
         let low = self.weight(b);
-        // Refusing a write is no worse than acknowledging it and then losing it.
+        // A review does not hold it against a change that it refuses writes instead of losing them.
         let saved = (b.lost_writes - a.lost_writes).max(0.0);
-        if self.metric == Metric::FailedRequests && !self.is_noticeable(high - saved, low) {
+        if self.metric == Metric::FailedRequests
+            && self.fault.is_some()
+            && !self.is_noticeable(high - saved, low)
+        {
             return false;
         }
         self.is_noticeable(high, low) && level.is_none_or(|level| low < level && level <= high)

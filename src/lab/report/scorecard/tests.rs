@@ -316,7 +316,8 @@ fn a_steady_but_tiny_difference_is_none() {
         Vec::from_iter((0..TRIALS).map(|it| trial(Truth { downtime, ..CALM }, it, &mut rng)))
     };
     let [before, after] = [8000.0, 8150.0].map(trials);
-    let case = Case { fault: None, variants: vec![(0, &before[..]), (1, &after[..])] };
+    let fault = StandardFault::find("partition");
+    let case = Case { fault, variants: vec![(0, &before[..]), (1, &after[..])] };
     assert_eq!(lead(&Scorecard::new(&[case], &[])), None);
 }
 
@@ -377,7 +378,7 @@ fn the_intervals_of_quantiles_hold_as_often_as_they_say() {
 }
 
 #[test]
-fn more_failed_requests_are_worse_unless_they_replace_lost_writes() {
+fn in_a_review_more_failed_requests_are_worse_unless_they_replace_lost_writes() {
     let variant = |failed: f64, lost: f64| {
         let values =
             [(Metric::Recovered, 1.0), (Metric::FailedRequests, failed), (Metric::Lost, lost)];
