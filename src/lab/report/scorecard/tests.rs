@@ -316,8 +316,7 @@ fn a_steady_but_tiny_difference_is_none() {
         Vec::from_iter((0..TRIALS).map(|it| trial(Truth { downtime, ..CALM }, it, &mut rng)))
     };
     let [before, after] = [8000.0, 8150.0].map(trials);
-    let fault = StandardFault::find("partition");
-    let case = Case { fault, variants: vec![(0, &before[..]), (1, &after[..])] };
+    let case = Case { fault: None, variants: vec![(0, &before[..]), (1, &after[..])] };
     assert_eq!(lead(&Scorecard::new(&[case], &[])), None);
 }
 
@@ -391,7 +390,8 @@ fn in_a_review_more_failed_requests_are_worse_unless_they_replace_lost_writes() 
         [(300.0, 100.0, false), (400.0, 100.0, true), (110.0, 300.0, true)]
     {
         let after = variant(failed, lost);
-        let case = Case { fault: None, variants: vec![(0, &before[..]), (1, &after[..])] };
+        let fault = StandardFault::find("partition");
+        let case = Case { fault, variants: vec![(0, &before[..]), (1, &after[..])] };
         let scorecard = Scorecard::new(&[case], &[]);
         assert_eq!(scorecard.first_worse().is_some(), is_worse, "{failed} failed, {lost} lost");
     }
