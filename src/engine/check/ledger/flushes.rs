@@ -33,8 +33,8 @@ impl Book {
         let process = Process::on(w, host);
         if self.owners.processes().contains(&process) {
             self.flushes.retain(|flush| flush.process != process);
-            let (replid, offset) = (server.repl.replid, server.repl.offset);
-            self.flushes.push(Flush { process, replid, offset });
+            let repl = &server.repl;
+            self.flushes.push(Flush { process, replid: repl.replid, offset: repl.offset });
             return;
         }
         // It may not know yet that it has been replaced.
