@@ -121,7 +121,7 @@ fn reruns() {
 
 fn main() -> ExitCode {
     if std::env::var_os(AS_PROGRAM).is_some() {
-        return slotscope::internal::cli::main();
+        return slotscope::internal::main();
     }
     // `cargo test --benches` only checks that it runs.
     let is_test = std::env::args().any(|argument| argument == "--test");

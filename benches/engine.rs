@@ -22,8 +22,8 @@ use engine::trace::Level;
 use engine::world::World;
 use engine::world::plan::{ClientPlan, Formation, NodeSpec, Plan};
 use engine::world::time_travel::Timeline;
+use lab::{Experiment, FORMAT, Identity};
 use rayon::prelude::*;
-use slotscope::internal::lab::{Experiment, FORMAT, Identity};
 
 /// The same allocator as in the program.
 #[global_allocator]

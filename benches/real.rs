@@ -38,7 +38,7 @@ fn seconds_per_trial(options: &[&str], trials: u32) -> f64 {
 
 fn main() -> ExitCode {
     if std::env::var_os(AS_PROGRAM).is_some() {
-        return slotscope::internal::cli::main();
+        return slotscope::internal::main();
     }
     let mut servers =
         Vec::from_iter(std::env::args().skip(1).filter(|word| !word.starts_with('-')));

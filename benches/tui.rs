@@ -14,12 +14,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use engine::base::{Dur, Lang, SimTime};
+use learn::{LessonPlayer, Msg, Stage, update, view};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{Event, KeyCode};
-use slotscope::internal::scenario::library;
-use slotscope::internal::tui::{LessonPlayer, Stage};
-use slotscope::internal::tui::{Msg, update, view};
 use slotscope::scenario;
 use slotscope::scenario::Scenario;
 use slotscope::tui::Model;
@@ -187,7 +185,7 @@ fn lessons() -> bool {
     println!("\nlessons, ms: longest frame, longest turn of the dial");
     let mut longest_frame = Duration::ZERO;
     let mut longest_turn = Duration::ZERO;
-    for (name, scenario) in library::lessons() {
+    for (name, scenario) in scenario::built_in_lessons() {
         let runs: Vec<(Duration, Duration)> = (0..3).map(|_| lesson(&scenario)).collect();
         let frame = runs.iter().map(|run| run.0).min().unwrap_or_default();
         let turn = runs.iter().map(|run| run.1).min().unwrap_or_default();

@@ -95,56 +95,23 @@
 //! # Later releases
 //!
 //! The API in this documentation is stable. If it ever has to change, `CHANGELOG.md` says how to
-//! upgrade. Everything else may change in any release, even if it is `pub`. That includes the crate
-//! `slotscope-engine`, and any member of a re-exported type that the module's documentation omits.
+//! upgrade. Everything else may change in any release, even if it is `pub`. That includes the
+//! crates whose names begin with `slotscope-`, and any member of a re-exported type that the
+//! module's documentation omits.
 //!
 //! To read the source, begin with the map in `book/src/internals/map.md`.
 
 #![deny(unsafe_code)]
-// Without all features, some parts of the engine are unused.
-#![cfg_attr(
-    all(feature = "engine", not(all(feature = "lab", feature = "terminal"))),
-    allow(dead_code, unused_imports)
-)]
 
-// What the purposes share.
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod analysis;
-#[cfg(feature = "engine")]
-pub mod scenario;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod support;
-
-// The purposes, which never import each other.
-#[cfg(all(feature = "lab", feature = "terminal"))]
-#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // floats, threads and the wall clock
-mod keys;
-#[cfg(feature = "lab")]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-pub mod lab;
-#[cfg(feature = "engine")]
-mod learn;
-#[cfg(feature = "engine")]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-mod operate;
-
-// What builds on them.
 #[cfg(all(feature = "lab", feature = "terminal"))]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
 mod cli;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 #[doc(hidden)]
 pub mod internal;
-#[cfg(feature = "lab")]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-mod verify;
-
-// The public names. `lab` and `scenario` list their own.
 
 #[doc(inline)]
-pub use slotscope_slot as slot;
+pub use slot;
 
 /// Simulated time, and errors.
 #[cfg(feature = "engine")]
@@ -193,12 +160,34 @@ pub mod check {
 /// ```
 #[cfg(feature = "engine")]
 pub mod explain {
-    pub use crate::analysis::explain::{ExplainedPhase, Failover, failovers};
+    pub use analysis::{ExplainedPhase, Failover, failovers};
     pub use engine::trace::phase::{Milestones, Phase};
 
     /// Failovers by sentinels.
     pub mod sentinel {
-        pub use crate::analysis::explain::sentinel::{Attempt, attempts};
+        pub use analysis::sentinel::{Attempt, attempts};
+    }
+}
+
+/// Experiments, which run a scenario many times, with different seeds and settings.
+///
+/// ```
+/// use slotscope::lab::Lab;
+///
+/// let rows = Lab::new("failover").sweep("cluster-node-timeout", ["2s", "15s"]).trials(3).run()?;
+/// for row in &rows {
+///     println!("{:?}: {:?} ms", row.setting("cluster-node-timeout"), row.figure("outage_ms"));
+/// }
+/// assert!(rows[0].figure("outage_ms") < rows[3].figure("outage_ms"));
+/// # Ok::<(), slotscope::base::Error>(())
+/// ```
+#[cfg(feature = "lab")]
+pub mod lab {
+    pub use lab::{Lab, Row};
+
+    /// Summaries of trials, with confidence intervals.
+    pub mod stats {
+        pub use lab::{Bootstrap, Difference, Interval, Summary};
     }
 }
 
@@ -263,6 +252,48 @@ pub mod resp {
     pub use engine::resp::{ReplyReader, Value, encode_command, split_args};
 }
 
+/// Scenario files. Converts TOML to a valid plan, or reports all errors with positions and
+/// suggestions.
+///
+/// [`load`](scenario::load) reads a scenario and its redis.conf files, and
+/// [`parse`](scenario::parse) reads a text. [`write`](fn@scenario::write) does the
+/// reverse.
+///
+/// ```
+/// use slotscope::scenario::{parse, write};
+/// use slotscope::trace::Level;
+/// use std::path::Path;
+///
+/// let text = r#"
+/// title = "A master dies"
+/// end = "5s"
+/// [cluster]
+/// masters = 3
+/// replicas-per-master = 1
+/// form = "nodes.conf"
+/// config = { cluster-node-timeout = 500 }
+/// [[step]]
+/// at = "1s"
+/// do.kill = "n1"
+/// [[step]]
+/// at = "5s"
+/// expect.failover = { of = "n1", by = "n4" }
+/// "#;
+/// let scenario =
+///     parse("mine", text, Path::new("")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+/// assert!(scenario.run(1, Level::Headline).ok());
+/// assert!(write(&scenario).expect("it can be written").contains("[[step]]"));
+///
+/// let mistakes = parse("mine", &text.replace("masters", "master"), Path::new(""))
+///     .expect_err("no such key");
+/// assert!(mistakes.to_string().contains("did you mean `masters`"));
+/// ```
+#[cfg(feature = "engine")]
+pub mod scenario {
+    pub use scenario::{Diagnostics, Problem, Source, source, write};
+    pub use scenario::{Oracle, Question, Scenario, load, parse};
+}
+
 /// The record of a run.
 ///
 /// ```
@@ -300,21 +331,21 @@ pub mod trace {
 #[cfg(feature = "terminal")]
 pub mod tui {
     #[doc(no_inline)]
-    pub use crate::learn::tui::Model;
+    pub use learn::Model;
 
     /// Lets a player catch up.
     pub mod cast {
-        pub use crate::learn::tui::cast::settle;
+        pub use learn::settle;
     }
 
     /// A screen as SVG.
     pub mod picture {
-        pub use crate::learn::tui::picture::picture;
+        pub use learn::picture;
     }
 
     /// The colours of a screen.
     pub mod theme {
-        pub use crate::learn::tui::theme::{Depth, Theme};
+        pub use learn::{Depth, Theme};
     }
 }
 

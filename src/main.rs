@@ -12,5 +12,5 @@ fn main() -> ExitCode {
         print(panic);
         std::process::exit(101);
     }));
-    slotscope::internal::cli::main()
+    slotscope::internal::main()
 }

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use criterion::{Criterion, Throughput};
 use memchr::memchr;
-use slotscope_slot as slot;
+
 use timing::{Contender, Effort, first_disagreement, time};
 use workload::{Workload, workloads};
 

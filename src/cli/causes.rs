@@ -1,16 +1,12 @@
 //! The causes of lost writes, and the faults behind a harm, in the JSON of `run` and `explain`.
 
-use crate::support::job::Job;
 use serde::Serialize;
 
 use super::json::{ms, names, since_formed};
-use crate::analysis::explain::causes::describe_fault;
-use crate::analysis::explain::episodes::{self, Blame, Episode};
-use crate::analysis::explain::losses::{Removal, ack_period, loss_events, removal};
-use crate::analysis::explain::summary::Summary;
-use crate::analysis::hindsight;
-use crate::analysis::report::causes::ack_node;
-use crate::support::report::counted;
+use crate::cli::progress::new_job;
+use analysis::{
+    Blame, Episode, Removal, Summary, ack_node, ack_period, describe_fault, loss_events, removal,
+};
 use engine::base::{halt, tr};
 use engine::check::ledger::{LossGroup, LostData};
 use engine::check::recovery::RunLength;
@@ -18,11 +14,12 @@ use engine::check::{Outcome, Script};
 use engine::rerun::{Budget, OneByOne};
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind, Miss};
+use support::counted;
 
 /// Finds the faults of each outage and loss. After Ctrl-C, and for real servers, it reruns nothing.
 pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, events: u64) -> Blame {
-    let within = |mut budget| hindsight::blame(outcome, script, length, &mut budget);
-    let job = Job::new(0, &tr!("reruns", "次重跑"));
+    let within = |mut budget| analysis::blame(outcome, script, length, &mut budget);
+    let job = new_job(0, &tr!("reruns", "次重跑"));
     let can_rerun = !job.is_stopped() && !outcome.world.is_real();
     let events = if can_rerun { events } else { 0 };
     let found = halt::catch(|| within(Budget::new(events, &job)));
@@ -139,7 +136,7 @@ fn loss_text(w: &World, lost: &LossGroup) -> String {
     let mut text =
         format!("{writes}, acknowledged by {} ({})", ack_node(w, lost), ack_period(w, lost));
     for (at, event) in loss_events(w, lost.loss) {
-        let at = at.map(|at| format!(" ({})", episodes::since_formed(w, at).readable()));
+        let at = at.map(|at| format!(" ({})", analysis::since_formed(w, at).readable()));
         text += &format!("; {event}{}", at.unwrap_or_default());
     }
     text + "."

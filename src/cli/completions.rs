@@ -8,7 +8,6 @@ use clap::builder::PossibleValuesParser;
 use clap_complete::{Generator, aot, generate};
 
 use super::guess::scenario_argument;
-use crate::scenario::library;
 
 #[derive(Clone, Copy, clap::ValueEnum)]
 pub(super) enum Shell {

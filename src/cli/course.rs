@@ -3,14 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use super::output;
-use crate::learn::player::search::{Keywords, search};
-use crate::scenario::lesson::course::{self, CORE_SIGN};
-use crate::scenario::lesson::with_section;
-use crate::scenario::{Scenario, library};
-use crate::support::files::lookalike::plain;
-use crate::support::report::{Cell, Column, Table, Tone, counted};
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{did_you_mean, mistyped};
+use learn::{Keywords, search};
+use scenario::{CORE_SIGN, Scenario, with_section};
+use support::lookalike::plain;
+use support::{Cell, Column, Table, Tone, counted};
 
 /// Whether there are arguments, and each is a file or a built-in lesson and not part of a topic.
 pub(super) fn are_names(words: &[PathBuf]) -> bool {
@@ -35,7 +33,7 @@ pub(super) fn find(words: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
         return Ok(words.to_vec());
     }
     let query = query(words);
-    let lessons = library::lessons();
+    let lessons = scenario::built_in_lessons();
     let all = Vec::from_iter(lessons.iter().map(|(name, lesson)| Keywords::of(name, lesson)));
     let mut found = search(&query, &all);
     let Some(&best) = found.first() else { return Err(no_match(&query, &all)) };
@@ -79,13 +77,13 @@ pub(super) fn list(files: &[impl AsRef<Path>]) -> Result<(), Error> {
     }
     let mut report = output::report();
     let lang = Lang::current();
-    let heading = |order| course::section_of(order).get(lang);
+    let heading = |order| scenario::section_of(order).get(lang);
     for section in lessons.chunk_by(|(_, a), (_, b)| heading(a.order) == heading(b.order)) {
         report.heading(heading(section[0].1.order));
         let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
         for (name, lesson) in section {
             let name = if report.is_verbose() { name.as_str() } else { "" };
-            let star = if course::is_core(lesson.order) { CORE_SIGN } else { '·' };
+            let star = if scenario::is_core(lesson.order) { CORE_SIGN } else { '·' };
             let number = format!("{:>2} {star}", lesson.order);
             let title = with_section(lesson.title.get(lang), &lesson.chapter, lang);
             table.row([number.into(), title.into(), Cell::new(Tone::Dim, name)]);
@@ -93,7 +91,7 @@ pub(super) fn list(files: &[impl AsRef<Path>]) -> Result<(), Error> {
         report.table(table);
     }
     report.blank();
-    report.text(course::core_legend(lang));
+    report.text(scenario::core_legend(lang));
     let count = counted(lessons.len(), "lesson", "节课");
     let first = lessons.first().map_or(1, |(_, lesson)| lesson.order);
     let start = tr!(

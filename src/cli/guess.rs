@@ -11,12 +11,12 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 
 use super::{overrides::Overrides, typed::find_command, unused};
-use crate::learn::tui::lesson::progress;
-use crate::scenario::{Directives, faults::with_victim, library, vary::Setting};
 use engine::base::tr;
 use engine::params::mistyped;
 use engine::redis::rules::Version;
 use engine::rerun::drills::StandardFault;
+use learn::progress;
+use scenario::{Directives, Setting, with_victim};
 
 /// What people type, and what it is called here. `{}` is the value of an option, `{half}` and
 /// `{third}` are fractions of it, and `{stem}` and `{extension}` are its parts. Two words are

@@ -4,8 +4,8 @@
 use clap::builder::PossibleValue;
 use clap::{Arg, ArgAction, Command};
 
-use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::tr;
+use support::{Cell, Column, Report, Table, Tone};
 
 /// Hides an option from `-h`, unless it is one of the command's most common ones.
 pub(super) fn hide_if_rare(command: &str, arg: Arg) -> Arg {

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use crate::support::files::{Text, is_dash, load_text, read_stdin};
 use engine::base::{Error, error};
 use engine::redis_output::{MAX_TEXT_BYTES, check_limits};
+use support::{Text, is_dash, load_text, read_stdin};
 
 /// Reads pasted text from a file or, for `-`, standard input. The error includes the path.
 pub(super) fn read_paste(path: &Path) -> Result<String, Error> {

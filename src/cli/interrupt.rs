@@ -13,9 +13,9 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 
 use super::exit::{Exit, finish};
 use super::output;
-use crate::support::files::size;
 use engine::base::halt::{self, Halt, MAX_DATA_BYTES};
 use engine::base::{error, text, tr};
+use support::size;
 
 const POLL: Duration = Duration::from_millis(50);
 /// The time that a run gets to finish.

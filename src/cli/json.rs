@@ -12,7 +12,7 @@ pub(super) fn names<'a, 'b>(
 }
 
 pub(super) fn since_formed(w: &World, at: SimTime) -> f64 {
-    ms(crate::analysis::explain::episodes::since_formed(w, at))
+    ms(analysis::since_formed(w, at))
 }
 
 pub(super) fn ms(time: Dur) -> f64 {

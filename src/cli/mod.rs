@@ -10,14 +10,14 @@ use std::{ffi::OsString, process::ExitCode};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 
-use crate::learn::tui::theme::Palette;
-use crate::scenario::lesson::Lang;
-use crate::support::report::Detail;
 use engine::base::{Error, Localized, localized, tr};
 use engine::trace::MODEL;
 use exit::Exit;
 use help::{CommandGroup, HelpLength};
+use learn::Palette;
 use options::{parse_lang, parse_palette, resolve_lang};
+use scenario::Lang;
+use support::Detail;
 
 mod causes;
 mod completions;
@@ -185,7 +185,7 @@ fn run_command() -> ExitCode {
     if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);
     }
-    crate::support::files::protect_inputs();
+    support::protect_inputs();
     let found = parse_arguments();
     let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit_for_clap(&e, &[]));
     output::set_preferences(output::Preferences {

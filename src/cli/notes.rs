@@ -1,8 +1,8 @@
 //! The notes about a scenario that commands print to stderr.
 
 use super::output;
-use crate::scenario::Scenario;
 use engine::redis::rules::Version;
+use scenario::Scenario;
 
 /// Prints the scenario's notes about directives without effect to stderr.
 pub(super) fn note_ignored_directives(scenario: &Scenario) {

@@ -1,8 +1,8 @@
 //! The values of options that several commands have.
 
-use crate::learn::tui::theme::Palette;
 use engine::base::{Dur, Error, Lang, error};
 use engine::redis::rules::Version;
+use learn::Palette;
 
 /// Output format of a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -43,7 +43,7 @@ pub(super) fn parse_lang(text: &str) -> Result<Lang, Error> {
 
 /// Returns the language given by `--lang`, falling back to the user's locale.
 pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
-    lang.unwrap_or_else(|| Lang::detect(crate::support::platform::locales()))
+    lang.unwrap_or_else(|| Lang::detect(support::locales()))
 }
 
 /// Parses the value of `--palette`.

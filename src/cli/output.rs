@@ -8,13 +8,11 @@ use std::sync::OnceLock;
 
 use serde::Serialize;
 
-use crate::learn::tui::theme::Palette;
-use crate::support::files::{acts, printable};
-use crate::support::platform::terminal::enable_escapes;
-use crate::support::report::{
-    DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, ascii, notice,
-};
 use engine::base::{Error, error};
+use learn::{Palette, enable_escapes};
+use support::{
+    DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, acts, ascii, notice, printable,
+};
 
 /// Reports are not fitted to fewer columns than this.
 const MIN_WIDTH: usize = 40;

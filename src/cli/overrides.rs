@@ -3,16 +3,14 @@
 use std::{path::Path, sync::Arc};
 
 use super::{options::parse_version, stored_trial};
-use crate::lab::experiment::SCENARIO;
-use crate::lab::store;
-use crate::scenario::vary::effect::{self, Servers, Variant};
-use crate::scenario::vary::{Setting, run_length, vary};
-use crate::scenario::{self, Directives, Scenario, Source};
-use crate::support::files::shell_quote;
 use engine::base::{Error, tr};
 use engine::check::recovery::RunLength;
 use engine::redis::rules::Version;
 use engine::world::plan::Plan;
+use lab::SCENARIO;
+use scenario::effect::{self, Servers, Variant};
+use scenario::{Directives, Scenario, Setting, Source, run_length, vary};
+use support::shell_quote;
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct Overrides {
@@ -45,7 +43,7 @@ impl Overrides {
     /// Returns the text of a scenario with the options applied, for pages and saved runs.
     pub fn apply(&self, mut source: Source, directives: Directives) -> Result<Source, Error> {
         let mut settings = self.settings();
-        if store::folder_at(Path::new(&source.shown)).is_some() {
+        if lab::folder_at(Path::new(&source.shown)).is_some() {
             // That has chosen the source.
             settings.retain(|setting| setting.key != SCENARIO);
         }
@@ -63,7 +61,7 @@ impl Overrides {
         // An error then names the settings, instead of only a line that the user did not write.
         vary(&source, &settings, directives)?;
         source = source.varied(&settings, directives)?;
-        if scenario::library::has(&source.shown) {
+        if library::has(&source.shown) {
             // The text is not the built-in one any more.
             source.shown.clone_from(&source.name);
         }
@@ -118,7 +116,7 @@ impl Overrides {
 
     /// Like [`Overrides::load`], for a command that runs other plans too, and checks them together.
     pub fn load_unchecked(&self, file: &Path, directives: Directives) -> Result<Scenario, Error> {
-        let mut scenario = match store::folder_at(file) {
+        let mut scenario = match lab::folder_at(file) {
             Some(dir) if scenario::built_in_named(file).is_none() => {
                 stored_trial::load(dir, &self.settings(), directives)?
             }

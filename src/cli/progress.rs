@@ -1,6 +1,5 @@
 //! Long work: shows its progress on stderr, and lets Ctrl-C stop it.
 
-use crate::support::job::Job;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::panic::RefUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,15 +11,14 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::interrupt::stop_on_ctrl_c;
 use super::options::Format;
 use super::output;
-use crate::scenario::Scenario;
-use crate::support::parallel::set_threads;
-use crate::support::report::grouped;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::check::recovery::RunLength;
 use engine::check::{Onlooker, Run};
 use engine::trace::Level;
 use engine::world::World;
+use scenario::Scenario;
+use support::{Job, grouped, set_threads};
 
 /// A run that is shorter than this shows no progress.
 const QUIET_TIME: Duration = Duration::from_millis(500);
@@ -87,40 +85,38 @@ fn bar_with_lines(total: u64) -> ProgressBar {
     bar
 }
 
-impl Job {
-    /// Returns a job that shows its progress in a terminal, and that Ctrl-C stops.
-    pub(super) fn new(total: u64, unit: &str) -> Job {
-        Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c(), print_note: output::note }
-    }
+/// Returns a job that shows its progress in a terminal, and that Ctrl-C stops.
+pub(super) fn new_job(total: u64, unit: &str) -> Job {
+    Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c(), print_note: output::note }
+}
 
-    fn for_one_run(stop: Arc<AtomicBool>) -> Job {
-        let style = ProgressStyle::with_template("{msg}").expect("a valid template");
-        Job { bar: ProgressBar::no_length().with_style(style), stop, print_note: output::note }
-    }
+fn job_for_one_run(stop: Arc<AtomicBool>) -> Job {
+    let style = ProgressStyle::with_template("{msg}").expect("a valid template");
+    Job { bar: ProgressBar::no_length().with_style(style), stop, print_note: output::note }
+}
 
-    /// Returns the onlooker of one run, which shows its simulated time beside the bar.
-    pub(super) fn onlooker(&self) -> Onlooker {
-        self.onlooker_with(|world| tr!("; {}", "；{}", place_in_time(world)))
-    }
+/// Returns the onlooker of one run, which shows its simulated time beside the bar.
+pub(super) fn onlooker(job: &Job) -> Onlooker {
+    onlooker_with(job, |world| tr!("; {}", "；{}", place_in_time(world)))
+}
 
-    fn onlooker_with(
-        &self,
-        status: impl Fn(&World) -> String + Send + Sync + RefUnwindSafe + 'static,
-    ) -> Onlooker {
-        let bar = self.bar.clone();
-        let stop = self.stop.clone();
-        let lang = Lang::current();
-        let begin = Instant::now();
-        Onlooker::new(move |world| {
-            if is_forming_slowly(world) {
-                SLOW_FORMATION.call_once(|| lang.scope(|| bar.suspend(note_slow_formation)));
-            }
-            if !bar.is_hidden() && begin.elapsed() > QUIET_TIME {
-                bar.set_message(lang.scope(|| status(world)));
-            }
-            !stop.load(Ordering::Relaxed)
-        })
-    }
+fn onlooker_with(
+    job: &Job,
+    status: impl Fn(&World) -> String + Send + Sync + RefUnwindSafe + 'static,
+) -> Onlooker {
+    let bar = job.bar.clone();
+    let stop = job.stop.clone();
+    let lang = Lang::current();
+    let begin = Instant::now();
+    Onlooker::new(move |world| {
+        if is_forming_slowly(world) {
+            SLOW_FORMATION.call_once(|| lang.scope(|| bar.suspend(note_slow_formation)));
+        }
+        if !bar.is_hidden() && begin.elapsed() > QUIET_TIME {
+            bar.set_message(lang.scope(|| status(world)));
+        }
+        !stop.load(Ordering::Relaxed)
+    })
 }
 
 /// Formats the progress of interrupted work, such as `1,101 of 6,000`.
@@ -130,8 +126,8 @@ pub(super) fn format_progress(done: u64, all: u64) -> String {
 
 /// Forms the deployment of a scenario. There is no partial result, so Ctrl-C ends the program.
 pub(super) fn form(scenario: &Scenario) -> World {
-    let job = Job::for_one_run(Arc::default());
-    let onlooker = job.onlooker_with(place_in_time);
+    let job = job_for_one_run(Arc::default());
+    let onlooker = onlooker_with(&job, place_in_time);
     let run = Run::watched(&scenario.plan, scenario.seed, Level::Headline, onlooker);
     job.bar.finish_and_clear();
     run.world
@@ -146,9 +142,9 @@ pub(super) fn run_to_end(
     length: RunLength,
     verdicts: Format,
 ) -> Option<Run> {
-    let job = Job::for_one_run(stop_on_ctrl_c());
+    let job = job_for_one_run(stop_on_ctrl_c());
     let end = scenario.script.over();
-    let onlooker = job.onlooker_with(move |world| status(world, end, length));
+    let onlooker = onlooker_with(&job, move |world| status(world, end, length));
     let mut run = Run::watched(&scenario.plan, seed, level, onlooker);
     if verdicts == Format::Text {
         run.word_for_people();

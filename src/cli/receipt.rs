@@ -5,9 +5,8 @@ use std::io::Write as _;
 use std::path::Path;
 
 use super::output;
-use crate::support::files::replace_file;
-use crate::support::report::{Report, Tone, grouped};
 use engine::base::{Error, tr};
+use support::{Report, Tone, grouped, replace_file};
 
 /// Writes text to a file, or to standard output if the path is `-`.
 pub(super) fn write_output(out: &Path, text: &str) -> Result<(), Error> {

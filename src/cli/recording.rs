@@ -1,8 +1,6 @@
 //! Reproduces a recording of real Redis in the simulator and compares the results, for `verify` and
 //! `lab`.
 
-use crate::support::job::Job;
-use crate::verify::fidelity::recorder_trials::RecorderTrials;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
@@ -12,19 +10,17 @@ use super::destinations::{Destinations, FileKind};
 use super::exit::Exit;
 use super::options::LabFormat;
 use super::output;
-use super::progress::format_progress;
-use crate::lab::report::rows::{self, TrialRow};
-use crate::lab::samples::Samples;
-use crate::lab::samples::samples;
-use crate::lab::stats::Bootstrap;
-use crate::scenario::Scenario;
-use crate::verify::fidelity::agreement::short_times;
-use crate::verify::fidelity::compare::{Comparison, Exceptions, Options, compare_recording};
-use crate::verify::fidelity::recording::Recording;
-use crate::verify::fidelity::report::{chart_path, text, write_comparison};
+use super::progress::{format_progress, new_job};
 use engine::base::{Error, Lang, error, tr};
 use engine::real_server::Executable;
 use engine::redis::rules::Version;
+use lab::rows::{self, TrialRow};
+use lab::{Bootstrap, Samples, samples};
+use scenario::Scenario;
+use verify::{
+    Comparison, Exceptions, Options, RecorderTrials, Recording, chart_path, compare_recording,
+    short_times, text, write_comparison,
+};
 
 /// Options for repeating the trials of a recording in the simulator.
 pub(super) struct Replay<'a> {
@@ -52,7 +48,7 @@ impl Replay<'_> {
         if let Some(recording) = &recording {
             adopt_version(&mut scenario, recording);
         }
-        let job = Job::new(self.trials, &tr!("trials", "次试验"));
+        let job = new_job(self.trials, &tr!("trials", "次试验"));
         let trials = RecorderTrials { count: self.trials, seed: self.seed };
         let rows = trials.run(&scenario, &oracle.scenario, recording.as_ref(), &job);
         job.bar.finish_and_clear();

@@ -7,13 +7,14 @@ use std::process::ExitCode;
 use super::destinations::{Destinations, FileKind};
 use super::exit::finish;
 use super::output;
-use crate::scenario::library::{self, FOLDERS};
-use crate::scenario::{self, Named, Source};
-use crate::support::files::{has_contents, path_error, replace_file, shell_quote};
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::{Error, Lang, error, text, tr};
 use engine::params::{did_you_mean, mistyped};
 use engine::trace::MODEL;
+use library::FOLDERS;
+use scenario::{Named, Source};
+use support::{
+    Cell, Column, Report, Table, Tone, counted, has_contents, path_error, replace_file, shell_quote,
+};
 
 /// The scenarios that the overview recommends.
 const RECOMMENDED: [&str; 4] =

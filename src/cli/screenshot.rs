@@ -1,11 +1,9 @@
 //! Sets up the player for a picture of its screen.
 
 use super::sweep::SweptPair;
-use crate::learn::tui::cast::settle;
-use crate::learn::tui::theme::Theme;
-use crate::learn::tui::{self, Model, SMALLEST, text};
-use crate::scenario::Scenario;
 use engine::base::{Error, SimTime, error};
+use learn::{Model, SMALLEST, Theme, settle};
+use scenario::Scenario;
 
 /// A picture or a recording hardly ever seeks back, so it needs few checkpoints.
 const CHECKPOINT_BYTES: u64 = 8 << 20;
@@ -39,7 +37,7 @@ pub(super) fn settled_player(
 /// Presses the keys of `--keys`. Text must end with a newline, because it is a command.
 pub(super) fn press_keys(model: &mut Model, keys: &str) -> Result<(), Error> {
     for c in keys.chars() {
-        tui::press(model, c);
+        learn::press(model, c);
         settle(model);
     }
     match model.prompt_line() {
@@ -57,7 +55,7 @@ pub(super) fn press_keys(model: &mut Model, keys: &str) -> Result<(), Error> {
 
 /// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
 pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, Error> {
-    let us = text::parse_time(at)?;
+    let us = learn::parse_time(at)?;
     let zero = model.timeline().formed_at().unwrap_or_default();
     Ok(SimTime(zero.0.saturating_add_signed(us)))
 }

@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use super::destinations::{Log, log_name};
 use super::notes::{note_ignored_directives, note_overrides};
-use crate::scenario::{Directives, Scenario};
-use crate::support::files::shell_quote;
-use crate::verify::hunt::defect_folder::Witnesses;
-use crate::verify::preload;
-use crate::verify::servers::processes::Program;
 use engine::base::{Error, error, text, tr};
 use engine::real_server::Executable;
 use engine::world::World;
+use scenario::{Directives, Scenario};
+use support::shell_quote;
+use verify::Program;
+use verify::defect_folder::Witnesses;
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct ServerOptions {
@@ -45,7 +44,7 @@ impl ServerOptions {
     }
 
     fn find_all(&self) -> Result<Vec<Arc<Executable>>, Error> {
-        self.paths.iter().map(|path| preload::find(path)).collect()
+        self.paths.iter().map(|path| verify::find_executable(path)).collect()
     }
 
     /// Returns the programs to compare.
@@ -59,8 +58,8 @@ impl ServerOptions {
     pub fn programs_for(&self, has_upgrade: bool) -> Result<Vec<Arc<Executable>>, Error> {
         match &self.paths[..] {
             [old, new] if has_upgrade => {
-                let old = preload::find(old)?;
-                let upgrade = Some(preload::find(new)?);
+                let old = verify::find_executable(old)?;
+                let upgrade = Some(verify::find_executable(new)?);
                 Ok(vec![Arc::new(Executable { upgrade, ..Executable::clone(&old) })])
             }
             _ => self.programs(),
@@ -119,7 +118,7 @@ pub(super) fn witnesses(
     for path in paths {
         by_script.push(Program::find(Some(path))?);
         // The script also works where virtual time does not.
-        let program = preload::find(path).ok();
+        let program = verify::find_executable(path).ok();
         in_virtual_time.extend(program.filter(|program| !in_virtual_time.contains(program)));
     }
     Ok(Witnesses { in_virtual_time, by_script, trials })

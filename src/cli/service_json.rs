@@ -4,9 +4,7 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
-use crate::analysis::account::Account;
-use crate::analysis::explain::episodes::{Blame, Episode};
-use crate::analysis::explain::outage::why_stuck;
+use analysis::{Account, Blame, Episode, why_stuck};
 use engine::service::{Outage, Reason, Span};
 use engine::world::World;
 

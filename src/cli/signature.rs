@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
-use crate::lab::report::origin::Origin;
-use crate::scenario::Source;
-use crate::support::files::shell_quote;
 use engine::trace::MODEL;
+use lab::Origin;
+use scenario::Source;
+use support::shell_quote;
 
 /// These change no trial, and so must not change a result's bytes.
 const OUTPUT_OPTIONS: [&str; 5] = ["--threads", "--svg", "--format", "--lang", "--palette"];

@@ -4,14 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::output;
-use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
-use crate::lab::provenance::MODEL;
-use crate::lab::report::{experiment::Results, study::Study, terminal::suggested_trial};
-use crate::lab::{earlier_rules, remaining::RESAMPLES, restored, store};
-use crate::scenario::vary::{Setting, varied_text};
-use crate::scenario::{Directives, Scenario};
-use crate::support::files::path_error;
 use engine::base::{Error, error, text, tr};
+use lab::terminal::suggested_trial;
+use lab::{Grid, MODEL, RESAMPLES, Results, SCENARIO, SERVER, Study, VERSION_OPTION};
+use scenario::{Directives, Scenario, Setting, varied_text};
+use support::path_error;
 
 /// Loads the trial that the report suggests. The `chosen` settings replace its own, and
 /// `scenario=NAME` among them chooses the file. The source has all other settings in its text.
@@ -20,7 +17,7 @@ pub(super) fn load(
     chosen: &[Setting],
     directives: Directives,
 ) -> Result<Scenario, Error> {
-    let stored = store::merge(&[dir.into()])?;
+    let stored = lab::merge(&[dir.into()])?;
     let provenance = &stored.provenance;
     let grid = Grid::new(provenance.identity.clone())?;
     let results = Results::new(&grid, stored.rows, RESAMPLES);
@@ -33,7 +30,7 @@ pub(super) fn load(
     ));
 
     let scratch = tempfile::tempdir().map_err(|e| path_error(&std::env::temp_dir(), &e))?;
-    let mut sources = restored::sources(provenance, &grid, scratch.path())?;
+    let mut sources = lab::restored_sources(provenance, &grid, scratch.path())?;
     let mut source =
         sources.swap_remove(chosen_file(&grid, chosen)?.unwrap_or(grid.scenario_of(point)));
     let mut own = grid.settings(point);
@@ -48,10 +45,10 @@ pub(super) fn load(
     source.shown = dir.display().to_string();
 
     let chosen = Vec::from_iter(chosen.iter().filter(|it| it.key != SCENARIO).cloned());
-    let mut scenario = crate::scenario::vary::vary(&source, &chosen, directives)?;
+    let mut scenario = scenario::vary(&source, &chosen, directives)?;
     if let Some(model) = provenance.model.filter(|&model| model != MODEL) {
         let plan = Arc::make_mut(&mut scenario.plan);
-        earlier_rules::restore(plan, model, &[own, chosen].concat());
+        lab::restore_earlier_rules(plan, model, &[own, chosen].concat());
         scenario.model = Some(model);
     }
     Ok(scenario)

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use super::overrides::Overrides;
-use crate::lab::experiment::{SCENARIO, Sweep};
-use crate::learn::player::comparison::SweptRun;
-use crate::scenario::vary::effect::{self, Servers, Variant};
-use crate::scenario::{Directives, Scenario, Secrets, vary::Setting};
-use crate::support::files::shell_quote;
 use engine::base::{Error, error, text, tr};
+use lab::{SCENARIO, Sweep};
+use learn::SweptRun;
+use scenario::effect::{self, Servers, Variant};
+use scenario::{Directives, Scenario, Secrets, Setting};
+use support::shell_quote;
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct SweepOption {

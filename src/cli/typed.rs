@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, Command};
 
-use crate::scenario::{Secrets, is_verbatim};
-use crate::support::files::lookalike::{self, plain};
 use engine::base::{Lang, tr};
 use engine::params::{BLANK, replace_in_url};
+use scenario::{Secrets, is_verbatim};
+use support::lookalike;
+use support::lookalike::plain;
 
 /// Options whose values are passwords, key presses, or commands that may contain Redis keys.
 const VERBATIM_OPTIONS: [&str; 3] = ["password", "keys", "do"];

@@ -8,8 +8,8 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::{guess, help::full_name, typed};
-use crate::support::files::shell_quote;
 use engine::base::{Error, error, listed, text, tr};
+use support::shell_quote;
 
 /// Words an error of clap about these arguments, which begin with the program's name.
 pub(super) fn describe(error: &clap::Error, program: &Command, words: &[OsString]) -> Error {

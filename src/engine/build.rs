@@ -1,4 +1,4 @@
-//! Tells the program's build script where the source of the preloaded library is. In packaged
+//! Tells the build script of `verify` where the source of the preloaded library is. In packaged
 //! crates, no relative path leads there.
 
 fn main() {

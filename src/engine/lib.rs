@@ -24,4 +24,4 @@ pub mod service;
 pub mod trace;
 pub mod world;
 
-use slotscope_slot as slot;
+use slot;

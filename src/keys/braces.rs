@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::display_key;
-use crate::slot::key_slot;
+use slot::key_slot;
 
 /// Keys rewritten with a common hash tag, so that they share a slot.
 pub struct TagProposal {

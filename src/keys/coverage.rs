@@ -3,7 +3,7 @@
 //! The keys of a whole cluster spread over all slots, and those of one node only over its own.
 
 use super::layout::SlotOwners;
-use crate::slot::{SLOTS, SlotSet, Tally};
+use slot::{SLOTS, SlotSet, Tally};
 
 /// Slots are only missed if chance would leave them empty less often than this.
 const MAX_CHANCE: f64 = 1e-9;

@@ -12,8 +12,8 @@ use super::statistics::{chi_square, expected_max};
 use super::tags::CountedTag;
 use super::unit::Unit;
 use super::{display_key, read::KeyCounts};
-use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, plan_moves};
 use engine::base::tr;
+use slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, plan_moves};
 
 /// The move of a single large slot has to relieve its master by this fraction of the average.
 const MIN_RELIEF: u64 = 10;

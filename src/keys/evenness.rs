@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use super::statistics::upper_gamma;
 use super::unit::Unit;
-use crate::slot::{Load, Measure, SLOTS, Tally};
 use engine::base::tr;
+use slot::{Load, Measure, SLOTS, Tally};
 
 /// The share of random lists that may be called uneven.
 const FALSE_ALARMS: f64 = 0.01;
@@ -185,10 +185,10 @@ pub fn format_percent(percent: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::distribution::DistributionOptions;
-    use crate::keys::layout::SlotOwners;
-    use crate::slot::{SlotSet, key_slot};
+    use crate::distribution::DistributionOptions;
+    use crate::layout::SlotOwners;
     use engine::base::Rng;
+    use slot::{SlotSet, key_slot};
 
     /// Returns a list with this many random names, each of which gets the `load`.
     fn random_list(rng: &mut Rng, names: u64, load: impl Fn(&mut Rng) -> Load) -> Tally {

@@ -5,11 +5,11 @@ use std::io::{BufRead, BufReader, Read};
 
 use super::command::{KeyedCommand, is_command_name, with_raw_hint};
 use super::{odd::OddKeys, read::source::is_fence};
-use crate::slot::key_slot;
-use crate::support::files::lookalike::{Lookalike, ascii};
 use engine::base::{Bytes, Error, error, text, tr};
-use engine::redis_output::paste::{Kind, is_shell_noise, kind_of_line};
 use engine::resp::split_args;
+use slot::key_slot;
+use support::lookalike::{Lookalike, ascii};
+use support::paste::{Kind, is_shell_noise, kind_of_line};
 
 /// Maximum length of a group of keys, in bytes.
 pub const MAX_GROUP_BYTES: usize = 4 << 20;

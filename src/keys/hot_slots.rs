@@ -8,7 +8,7 @@ use super::distribution::{Balance, DistributionOptions, share};
 use super::evenness::Spread;
 use super::layout::SlotOwners;
 use super::read::slot_stats::SlotStats;
-use crate::slot::{SlotSet, Tally};
+use slot::{SlotSet, Tally};
 
 /// A hot slot has more than this multiple of the median slot, and this share of the average master.
 const HOT_FACTOR: u64 = 10;

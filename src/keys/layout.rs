@@ -1,9 +1,10 @@
 //! Slot ownership, taken from an even split over N masters, CLUSTER NODES,
 //! `redis-cli --cluster check` or a nodes.conf.
 
-use crate::slot::{Measure, SLOTS, SlotSet, Tally, even_split};
 use engine::base::{Error, error, tr};
-use engine::redis_output::{NodeFlags, NodeLine, paste::nodes};
+use engine::redis_output::{NodeFlags, NodeLine};
+use slot::{Measure, SLOTS, SlotSet, Tally, even_split};
+use support::paste::nodes;
 
 /// The masters, and the owner of each slot.
 pub struct SlotOwners {

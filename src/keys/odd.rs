@@ -1,8 +1,9 @@
 //! Keys whose bytes are probably not those that the server holds. They are hashed as they are, and
 //! get a note.
 
-use crate::support::files::lookalike::{self, Lookalike};
 use engine::base::tr;
+use support::lookalike;
+use support::lookalike::Lookalike;
 
 /// The number of keys with each oddity.
 #[derive(Clone, Copy, Default)]

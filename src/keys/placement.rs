@@ -10,10 +10,10 @@ use super::evenness::Spread;
 use super::layout::SlotOwners;
 use super::resize::resize;
 use super::statistics::expected_max;
-use crate::slot::{Keys, Load, SLOTS, SlotSet, TagRule, Tally, hash_tag, key_slot};
 use engine::base::rng::mix;
 use engine::base::{Localized, localized};
 use engine::redis::data::keyspace::rdb::checksum;
+use slot::{Keys, Load, SLOTS, SlotSet, TagRule, Tally, hash_tag, key_slot};
 
 /// As in libketama.
 const POINTS_PER_MASTER: u64 = 160;
@@ -227,8 +227,8 @@ fn fullest_by_chance(mut hashes: Vec<u64>, masters: u16) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::bench::{Workload, mixed};
-    use crate::keys::unit::Unit;
+    use crate::bench::{Workload, mixed};
+    use crate::unit::Unit;
 
     fn placements(keys: &Workload, masters: u16) -> Placements {
         let options =

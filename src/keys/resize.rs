@@ -1,6 +1,6 @@
 //! Predicts which slots move if a cluster gains or loses masters.
 
-use crate::slot::{SlotSet, even_split};
+use slot::{SlotSet, even_split};
 
 /// A cluster's slots after a change of its number of masters.
 pub(super) struct Resized {

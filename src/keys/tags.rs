@@ -1,6 +1,6 @@
 //! Finds the most frequent hash tags in a stream of keys, using bounded memory.
 
-use crate::slot::Load;
+use slot::Load;
 
 /// Number of sets in the tag table, each holding eight tags. Sized so that the table fits in the L2
 /// cache.

@@ -1,8 +1,8 @@
 //! What a report compares between masters.
 
-use crate::slot::Measure;
-use crate::support::report::counted;
 use engine::base::{Dur, tr};
+use slot::Measure;
+use support::counted;
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
@@ -23,7 +23,7 @@ impl Unit {
         }
     }
 
-    /// Returns the number of a [`Load`](crate::slot::Load) that holds it.
+    /// Returns the number of a [`Load`](slot::Load) that holds it.
     pub fn measure(self) -> Measure {
         if self == Unit::Keys { Measure::Keys } else { Measure::Bytes }
     }

@@ -17,21 +17,21 @@ pub(crate) const NOTICEABLE: f64 = 0.03;
 
 /// A measurement or a statistic.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Value {
+pub enum Value {
     Exact(f64),
     /// A lower bound. It is zero if a longer trial might not have had the event at all.
     AtLeast(f64),
 }
 
 impl Value {
-    pub(crate) fn exact(self) -> Option<f64> {
+    pub fn exact(self) -> Option<f64> {
         match self {
             Value::Exact(x) => Some(x),
             Value::AtLeast(_) => None,
         }
     }
 
-    pub(crate) fn low(self) -> f64 {
+    pub fn low(self) -> f64 {
         let (Value::Exact(x) | Value::AtLeast(x)) = self;
         x
     }
@@ -49,7 +49,7 @@ impl Value {
     }
 
     /// Returns the sign that precedes the number.
-    pub(crate) fn prefix(self) -> &'static str {
+    pub fn prefix(self) -> &'static str {
         if self.exact().is_some() { "" } else { "≥" }
     }
 }
@@ -62,7 +62,7 @@ impl fmt::Display for Value {
 
 /// The values of one metric in a set of trials.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sample {
+pub struct Sample {
     /// The exact values, sorted.
     exact: Vec<f64>,
     /// The lowest and the highest that each value can be, both sorted.
@@ -82,12 +82,12 @@ impl FromIterator<Value> for Sample {
 
 impl Sample {
     /// Returns the number of values, exact or not.
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.low.len()
     }
 
     /// Returns the exact values in ascending order.
-    pub(crate) fn exact(&self) -> &[f64] {
+    pub fn exact(&self) -> &[f64] {
         &self.exact
     }
 
@@ -106,23 +106,23 @@ impl Sample {
     }
 
     /// Returns the quantile `q`, from 0 to 1. `None` if there are no values.
-    pub(crate) fn quantile(&self, q: f64) -> Option<Value> {
+    pub fn quantile(&self, q: f64) -> Option<Value> {
         let low = quantile(&self.low, q)?;
         let high = quantile(&self.high, q)?;
         Some(if low == high { Value::Exact(low) } else { Value::AtLeast(low) })
     }
 
     /// Returns whether there are enough values for one to lie beyond the quantile `q`.
-    pub(crate) fn supports(&self, q: f64) -> bool {
+    pub fn supports(&self, q: f64) -> bool {
         q == 1.0 || q <= 0.5 || (self.len() as f64 * (1.0 - q) + 1e-9) >= 1.0
     }
 
     /// Like [`Sample::quantile`], but `None` unless the sample [supports](Sample::supports) it.
-    pub(crate) fn supported_quantile(&self, q: f64) -> Option<Value> {
+    pub fn supported_quantile(&self, q: f64) -> Option<Value> {
         if self.supports(q) { self.quantile(q) } else { None }
     }
 
-    pub(crate) fn mean(&self) -> Option<Value> {
+    pub fn mean(&self) -> Option<Value> {
         if self.low.is_empty() {
             return None;
         }

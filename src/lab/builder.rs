@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use super::experiment::{Experiment, FORMAT, Identity, Sweep};
 use super::report::tidy::{self, Row};
-use crate::scenario::Scenario;
-use crate::support::parallel::par_map;
 use engine::base::Error;
+use scenario::Scenario;
+use support::par_map;
 
 /// An experiment. Its trials are those that `slotscope lab` runs with the same options.
 #[derive(Clone, Debug)]

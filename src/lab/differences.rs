@@ -4,13 +4,13 @@
 use std::{collections::BTreeSet, fmt::Display, path::Path};
 
 use super::provenance::{Files, HIDDEN};
-use crate::support::{files, report::wrap::shorten};
 use engine::base::{Error, Lang, localized, text, tr};
+use support::shorten;
 
 const MAX_LINE_COLUMNS: usize = 100;
 
 /// The differences between two provenances.
-pub(crate) struct Differences<'a> {
+pub struct Differences<'a> {
     /// Where the first value of each pair comes from, such as "then".
     here: &'a str,
     /// Where the second value comes from.
@@ -31,7 +31,7 @@ impl<'a> Differences<'a> {
     }
 
     fn add(&mut self, sentence: &str) {
-        self.sentences.push(files::printable(sentence).into_owned());
+        self.sentences.push(support::printable(sentence).into_owned());
     }
 
     fn add_both(&mut self, what: &str, first: impl Display, second: impl Display) {
@@ -103,11 +103,7 @@ impl<'a> Differences<'a> {
 ///
 /// # Errors
 /// If there are any differences. The message lists them.
-pub(crate) fn refuse_if_different(
-    dir: &Path,
-    job: &str,
-    differences: &[String],
-) -> Result<(), Error> {
+pub fn refuse_if_different(dir: &Path, job: &str, differences: &[String]) -> Result<(), Error> {
     if differences.is_empty() {
         return Ok(());
     }

@@ -5,12 +5,12 @@ use engine::world::net::NetModel;
 use std::sync::Arc;
 
 use super::{experiment::Grid, provenance::Provenance};
-use crate::scenario::{faults::FAULT, has_key, vary::Setting};
 use engine::base::Release;
 use engine::base::release::{VALKEY_8_0, VALKEY_8_1, VALKEY_9_0};
 use engine::rerun::drills::{KILL, NO_FAULT, RESTART};
 use engine::world::plan::{Action, NodeSpec, Plan};
 use engine::world::routine::MASTER_BY_SEED;
+use scenario::{FAULT, Setting, has_key};
 
 /// The model of each earlier release, with that release and its commit.
 const RELEASES: [(u32, &str, &str); 8] = [
@@ -57,7 +57,7 @@ impl EarlierRule {
 }
 
 /// Returns the earlier release that has a model, and its commit.
-pub(crate) fn release_with(model: u32) -> Option<(&'static str, &'static str)> {
+pub fn release_with(model: u32) -> Option<(&'static str, &'static str)> {
     RELEASES.iter().find(|(known, ..)| *known == model).map(|&(_, name, commit)| (name, commit))
 }
 
@@ -74,14 +74,14 @@ pub(super) fn has_faults_in_control_group(provenance: &Provenance) -> bool {
 }
 
 #[derive(Default)]
-pub(crate) struct Restored {
+pub struct Restored {
     pub has_changed: bool,
     /// The `--set` options that have the same effect as the restored rules.
     pub options: Vec<String>,
 }
 
 /// Makes a plan run as it did in a model. `settings` are those that it was made with.
-pub(crate) fn restore(plan: &mut Plan, model: u32, settings: &[Setting]) -> Restored {
+pub fn restore(plan: &mut Plan, model: u32, settings: &[Setting]) -> Restored {
     let mut restored = Restored::default();
     for rule in EARLIER_RULES.iter().filter(|rule| model <= rule.model) {
         // A value that the user has chosen means the same in every model.

@@ -20,10 +20,6 @@ use super::{
     provenance::Provenance,
     report::rows::TrialRow,
 };
-use crate::scenario::faults::FAULT;
-use crate::scenario::vary::effect::{self, Servers, Variant};
-use crate::scenario::vary::{Setting, run_length, vary};
-use crate::scenario::{Directives, Named, Scenario, Secrets, Source, has_steps, named};
 use engine::base::{Dur, Error, Lang, error, text, tr};
 use engine::check::recovery::RunLength;
 use engine::check::{Onlooker, Outcome};
@@ -31,22 +27,27 @@ use engine::real_server::Executable;
 use engine::redis::rules::Version;
 use engine::rerun::drills::StandardFault;
 use engine::world::{World, plan::Plan, unsimulated};
+use scenario::effect::{self, Servers, Variant};
+use scenario::{
+    Directives, FAULT, Named, Scenario, Secrets, Setting, Source, has_steps, named, run_length,
+    vary,
+};
 
 pub(crate) use super::grid::Point;
-pub(crate) use super::grid::SCENARIO;
+pub use super::grid::SCENARIO;
 pub use super::grid::{Grid, Sweep};
-pub(crate) use super::shard::Shard;
+pub use super::shard::Shard;
 
 /// The current version of the results folder format. Older versions can still be read.
 pub const FORMAT: u32 = 2;
 
 /// The key under which `--version` is stored. Unlike the setting `version`, it also applies to
 /// nodes that have a version of their own.
-pub(crate) const VERSION_OPTION: &str = "--version";
+pub const VERSION_OPTION: &str = "--version";
 
 /// The key under which the real program of `--server` is stored. Its value has the program's
 /// version and hash.
-pub(crate) const SERVER: &str = "server";
+pub const SERVER: &str = "server";
 
 /// The scenario and the options that determine the trials of an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +74,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    pub(crate) fn replace_secrets_of_options(&mut self, secrets: &Secrets) {
+    pub fn replace_secrets_of_options(&mut self, secrets: &Secrets) {
         for text in &mut self.settings {
             if let Ok(setting) = text.parse() {
                 *text = secrets.in_setting(&setting).to_string();
@@ -118,7 +119,7 @@ impl Experiment {
     /// Like [`Experiment::new`], with one source for each value of the sweep [`SCENARIO`]. The
     /// identity has the name and the text of the first. `programs` are those that it names as
     /// [`SERVER`].
-    pub(crate) fn of(
+    pub fn of(
         sources: Vec<Source>,
         mut identity: Identity,
         programs: &[Arc<Executable>],
@@ -160,7 +161,7 @@ impl Experiment {
     ///
     /// # Errors
     /// Says why one cannot.
-    pub(crate) fn check_settings(&self) -> Result<(), Error> {
+    pub fn check_settings(&self) -> Result<(), Error> {
         effect::refuse_seed(&self.grid.settings(0), "--seed FIRST --trials COUNT")?;
         let is_real = self.plans().any(|plan| plan.real_program().is_some());
         let servers = if is_real { Servers::Real } else { Servers::Simulated };
@@ -178,19 +179,19 @@ impl Experiment {
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.
-    pub(crate) fn notes(&self) -> Vec<&str> {
+    pub fn notes(&self) -> Vec<&str> {
         let notes: BTreeSet<&str> =
             self.scenarios().flat_map(|s| &s.notes).map(String::as_str).collect();
         notes.into_iter().collect()
     }
 
     /// Returns a sentence about the settings that matter, but are not simulated.
-    pub(crate) fn caveat(&self) -> Option<String> {
+    pub fn caveat(&self) -> Option<String> {
         unsimulated::caveat(self.plans())
     }
 
     /// Returns the provenance of this experiment's trials.
-    pub(crate) fn provenance(&self) -> Provenance {
+    pub fn provenance(&self) -> Provenance {
         let provenance =
             Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
         let provenance = Provenance {
@@ -206,7 +207,7 @@ impl Experiment {
 
     /// Goes back to the rules and digests of the model of a folder. Returns a note if that changes
     /// a rule.
-    pub(crate) fn adopt_rules_of(&mut self, dir: &Path) -> Option<String> {
+    pub fn adopt_rules_of(&mut self, dir: &Path) -> Option<String> {
         self.had_true_secrets = store::has_true_secrets(dir);
         let model = store::model_of(dir)?;
         let restored = self.restore_model(model);
@@ -254,7 +255,7 @@ impl Experiment {
     ///
     /// # Errors
     /// If no trial can have it.
-    pub(crate) fn metric(&self, name: &str) -> Result<Metric, Error> {
+    pub fn metric(&self, name: &str) -> Result<Metric, Error> {
         let has_sentinels = self.plans().all(Plan::has_sentinels);
         let metric = Metric::from_option(name, has_sentinels);
         if !metric.is_derived() {
@@ -265,7 +266,7 @@ impl Experiment {
 
     /// Returns the sweep of the standard faults that suit all points. `None` unless the experiment
     /// compares several deployments without steps.
-    pub(crate) fn sweep_of_faults(&self) -> Option<Sweep> {
+    pub fn sweep_of_faults(&self) -> Option<Sweep> {
         let has_steps = self.sources.iter().any(|source| has_steps(&source.text));
         let has_fault = self.grid.settings(0).iter().any(|setting| setting.key == FAULT);
         if self.sources.len() < 2 || has_steps || has_fault {
@@ -374,7 +375,7 @@ impl Experiment {
             && row.metrics.iter().all(agrees)
     }
 
-    pub(crate) fn seed_of(&self, trial: u64) -> u64 {
+    pub fn seed_of(&self, trial: u64) -> u64 {
         self.grid.identity.first_seed.wrapping_add(trial)
     }
 
@@ -383,7 +384,7 @@ impl Experiment {
     }
 
     /// Returns the plan of each point.
-    pub(crate) fn plans(&self) -> impl Iterator<Item = &Plan> {
+    pub fn plans(&self) -> impl Iterator<Item = &Plan> {
         self.scenarios().map(|scenario| &*scenario.plan)
     }
 }
@@ -457,7 +458,7 @@ fn configuration_files(sources: &[Source], grid: &Grid) -> Result<Vec<Named>, Er
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::provenance::shared_clusters;
+    use crate::provenance::shared_clusters;
 
     const TEXT: &str = r#"
         title = "idle"

@@ -4,11 +4,11 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use crate::scenario::Scenario;
 use engine::check::recovery::RunLength;
 use engine::check::{Onlooker, Outcome, Run};
 use engine::trace::Level;
 use engine::world::plan::Plan;
+use scenario::Scenario;
 
 /// A formed cluster, along with the plan and seed used to form it.
 #[derive(Debug)]
@@ -96,8 +96,8 @@ mod tests {
             at = "1s"
             do.kill = "n1"
         "#;
-        let s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
-        assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
+        let s = scenario::parse("t", text, "".as_ref()).expect("a scenario");
+        assert!(scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
         let formed = ClusterCache::default();
         let digest = |outcome: Outcome| outcome.world.trace.digest;
         let all: Vec<_> = (0..6)

@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{experiment::Identity, range, report::rows::TrialRow};
-use crate::scenario::vary::Setting;
-use crate::scenario::{faults::FAULT, has_steps};
-use crate::support::report::grouped;
 use engine::base::{Error, Localized, error, localized, text};
 use engine::rerun::drills::{NO_FAULT, StandardFault};
+use scenario::{FAULT, Setting, has_steps};
+use support::grouped;
 
 /// The key of the first sweep if an experiment compares scenarios. Its values are their names.
-pub(crate) const SCENARIO: &str = "scenario";
+pub const SCENARIO: &str = "scenario";
 /// Maximum number of points in a grid.
 pub const MAX_POINTS: usize = 10_000;
 
@@ -28,7 +27,7 @@ impl Grid {
     ///
     /// # Errors
     /// If there are too many points or a key is set twice.
-    pub(crate) fn new(identity: Identity) -> Result<Grid, Error> {
+    pub fn new(identity: Identity) -> Result<Grid, Error> {
         let sweeps = &identity.sweeps;
         for (i, Sweep { key, .. }) in sweeps.iter().enumerate() {
             let prefix = format!("{key}=");
@@ -60,7 +59,7 @@ impl Grid {
     }
 
     /// Stored experiments have no field for several scenarios, so these are their first sweep.
-    pub(crate) fn sweep_of_scenarios(&self) -> Option<&Sweep> {
+    pub fn sweep_of_scenarios(&self) -> Option<&Sweep> {
         self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO)
     }
 
@@ -74,12 +73,12 @@ impl Grid {
     }
 
     /// Returns the index of a point's scenario.
-    pub(crate) fn scenario_of(&self, point: usize) -> usize {
+    pub fn scenario_of(&self, point: usize) -> usize {
         if self.scenario_count() > 1 { self.points[point].at[0] } else { 0 }
     }
 
     /// Returns whether there is more than one variant, apart from the faults of a review.
-    pub(crate) fn is_comparison(&self) -> bool {
+    pub fn is_comparison(&self) -> bool {
         self.points.len() > self.faults().len().max(1)
     }
 
@@ -103,7 +102,7 @@ impl Grid {
     }
 
     /// Returns all settings that change the scenario at a point.
-    pub(crate) fn settings(&self, point: usize) -> Vec<Setting> {
+    pub fn settings(&self, point: usize) -> Vec<Setting> {
         let fixed = self.identity.settings.iter().filter_map(|setting| setting.parse().ok());
         let selects_scenario = |it: &Setting| it.key == SCENARIO && self.scenario_count() > 1;
         fixed.chain(self.swept_settings(point).skip_while(selects_scenario)).collect()
@@ -115,7 +114,7 @@ impl Grid {
     }
 
     /// Returns the index of each point, keyed by label.
-    pub(crate) fn numbers(&self) -> BTreeMap<&str, usize> {
+    pub fn numbers(&self) -> BTreeMap<&str, usize> {
         self.points.iter().enumerate().map(|(i, p)| (p.label.as_str(), i)).collect()
     }
 
@@ -165,7 +164,7 @@ pub struct Sweep {
 }
 
 impl Sweep {
-    pub(crate) fn settings(&self) -> Vec<Setting> {
+    pub fn settings(&self) -> Vec<Setting> {
         let setting = |value: &String| Setting { key: self.key.clone(), value: value.clone() };
         self.values.iter().map(setting).collect()
     }

@@ -12,14 +12,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::lock::Lock;
-use crate::support::files::{note_input, path_error};
-use crate::support::platform::files::truncate;
-use crate::support::report::counted;
 use engine::base::{Bilingual, Error, tr};
+use support::{counted, note_input, path_error, truncate};
 
 /// A journal that this process has locked.
 #[derive(Debug)]
-pub(crate) struct Journal {
+pub struct Journal {
     /// Must be declared before `writer`, so that it is dropped first. Dropping it deletes the
     /// `.pid` file, which another process could take over as soon as the journal is closed.
     _lock: Lock,
@@ -99,7 +97,7 @@ impl Journal {
 }
 
 /// The complete lines of a journal.
-pub(crate) struct JournalLines {
+pub struct JournalLines {
     path: PathBuf,
     bytes: Vec<u8>,
 }

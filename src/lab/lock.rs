@@ -6,9 +6,8 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::support::files::{lock_within, path_error};
-use crate::support::platform::{files::writers_lock, host_name};
 use engine::base::{Error, error};
+use support::{host_name, lock_within, path_error, writers_lock};
 
 /// How long to wait for the lock, since a process that was just killed may still hold it.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);

@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::differences::{Differences, or_none};
 use super::experiment::{FORMAT, Identity, Sweep};
-use crate::scenario::{Named, Secrets, Source, library};
-use crate::support::files::{self, path_error};
 use engine::base::{Error, error, text, tr};
 use engine::params::{Setting, parse_conf, parse_sentinel_conf};
 pub use engine::trace::MODEL;
+use scenario::{Named, Secrets, Source};
+use support::path_error;
 
 /// In files that were stored before 0.1.9, stands between the name of a password and its hash.
 pub(super) const HIDDEN: &str = " (not shown, ";
@@ -30,7 +30,7 @@ pub struct Provenance {
     pub identity: Identity,
     /// The release of Slotscope that began the experiment. Absent before 0.1.7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) release: Option<String>,
+    pub release: Option<String>,
     /// The command that runs the experiment. Absent before 0.1.7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command: Option<String>,
@@ -52,12 +52,12 @@ pub struct Provenance {
     pub(crate) other_texts: Vec<String>,
     /// Where each real program was, for the commands in reports. The identity has their hashes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) programs: BTreeMap<String, Vec<String>>,
+    pub programs: BTreeMap<String, Vec<String>>,
     /// Whether `--resume` has found that the folder mixes the trials of two experiments.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) mixed: bool,
     #[serde(skip)]
-    pub(crate) secrets: Secrets,
+    pub secrets: Secrets,
 }
 
 impl From<Identity> for Provenance {
@@ -167,13 +167,13 @@ impl Provenance {
 ///
 /// # Errors
 /// If the file is missing, damaged or from a newer version. The message contains the path.
-pub(crate) fn read_saved<T: DeserializeOwned>(path: &Path, newest_format: u32) -> Result<T, Error> {
+pub fn read_saved<T: DeserializeOwned>(path: &Path, newest_format: u32) -> Result<T, Error> {
     #[derive(Deserialize)]
     struct Header {
         #[serde(default)]
         format: u32,
     }
-    files::note_input(path);
+    support::note_input(path);
     let text = std::fs::read_to_string(path).map_err(|e| path_error(path, &e))?;
     let damaged = |e| error!("{} is damaged: {e}", "{} 已损坏：`{e}`", path.display());
     let header: Header = serde_json::from_str(&text).map_err(damaged)?;
@@ -189,7 +189,7 @@ pub(crate) fn read_saved<T: DeserializeOwned>(path: &Path, newest_format: u32) -
 }
 
 /// Returns the settings in each of the files that a scenario refers to.
-pub(crate) fn settings_of(files: &[Named]) -> Files {
+pub fn settings_of(files: &[Named]) -> Files {
     files.iter().map(|f| (f.name.clone(), settings_in(&f.text))).collect()
 }
 
@@ -202,7 +202,7 @@ fn settings_in(text: &str) -> Vec<String> {
 }
 
 /// Replaces the secrets that an earlier release has stored with the settings of its files.
-pub(crate) fn files_with_stand_ins(files: &Files, secrets: &Secrets) -> Files {
+pub fn files_with_stand_ins(files: &Files, secrets: &Secrets) -> Files {
     let mut files = files.clone();
     for line in files.values_mut().flatten().filter(|line| !line.contains(HIDDEN)) {
         *line = secrets.in_line(line).into();
@@ -213,7 +213,7 @@ pub(crate) fn files_with_stand_ins(files: &Files, secrets: &Secrets) -> Files {
 fn format_setting(setting: &Setting) -> String {
     let mut line = setting.name.clone();
     for word in &setting.words {
-        line += &format!(" {}", files::shell_quote(word));
+        line += &format!(" {}", support::shell_quote(word));
     }
     line
 }
@@ -231,7 +231,7 @@ fn precision(id: &Identity) -> String {
 
 /// Returns a report note saying how many formed clusters the trials share. `None` if each trial
 /// forms its own.
-pub(crate) fn shared_clusters(formations: Option<u64>) -> Option<String> {
+pub fn shared_clusters(formations: Option<u64>) -> Option<String> {
     let n = formations?;
     Some(tr!(
         "each trial begins with one of {n} formed clusters: its seed modulo {n} selects it",

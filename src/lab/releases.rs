@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::experiment::{Grid, SERVER, load};
 use super::provenance::Provenance;
-use crate::scenario::{Source, vary::Setting};
 use engine::base::{listed, tr};
 use engine::redis::rules::Version;
 use engine::world::plan::{Action, Plan};
+use scenario::{Setting, Source};
 
 /// Returns the versions that the nodes start with or are upgraded to.
-pub(crate) fn in_plan(plan: &Plan) -> BTreeSet<Version> {
+pub fn in_plan(plan: &Plan) -> BTreeSet<Version> {
     let mut versions = BTreeSet::from_iter(plan.nodes.iter().map(|node| node.rules.version));
     for step in plan.steps.iter() {
         if let Action::Upgrade { version, .. } = step.action {
@@ -21,7 +21,7 @@ pub(crate) fn in_plan(plan: &Plan) -> BTreeSet<Version> {
 }
 
 /// Returns the simulated releases whose rules are unknown, if the variants differ in version.
-pub(crate) fn unknown(grid: &Grid, provenance: &Provenance) -> Vec<Version> {
+pub fn unknown(grid: &Grid, provenance: &Provenance) -> Vec<Version> {
     let mut variants = BTreeMap::new();
     for point in 0..grid.points.len() {
         let settings = grid.settings(point);
@@ -42,7 +42,7 @@ pub(crate) fn unknown(grid: &Grid, provenance: &Provenance) -> Vec<Version> {
 }
 
 /// Returns the versions that cannot be compared with the others.
-pub(crate) fn unknown_among(versions: &[Version]) -> Vec<Version> {
+pub fn unknown_among(versions: &[Version]) -> Vec<Version> {
     versions.iter().copied().filter(|version| version.is_unknown_among(versions)).collect()
 }
 
@@ -61,7 +61,7 @@ fn named_in(text: &str) -> Vec<Version> {
 }
 
 /// Says why there is no verdict and what to use instead. `None` if all rules are known.
-pub(crate) fn no_verdict(unknown: &[Version]) -> Option<String> {
+pub fn no_verdict(unknown: &[Version]) -> Option<String> {
     let known = BTreeSet::from_iter(unknown.iter().filter_map(|version| version.substitute()));
     let unknown = Vec::from_iter(unknown.iter().map(|version| version.name()));
     let known = Vec::from_iter(known.into_iter().map(Version::name));

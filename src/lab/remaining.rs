@@ -9,8 +9,8 @@ use super::experiment::{Grid, Shard};
 use super::metric::Metric;
 use super::report::rows::TrialRow;
 use super::stats::Bootstrap;
-use crate::support::report::grouped;
 use engine::base::{Error, error, text, tr};
+use support::grouped;
 
 /// Number of trials after which a point's precision is first checked. The count doubles for each
 /// further check. Fixed checkpoints make the result independent of the number of threads.
@@ -183,7 +183,7 @@ fn is_median_precise(sample: &Sample, share: f64, bootstrap: Bootstrap) -> bool 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::experiment::{FORMAT, Identity};
+    use crate::experiment::{FORMAT, Identity};
 
     fn is_precise(values: &[f64], share: f64, bootstrap: Bootstrap) -> bool {
         is_median_precise(&values.iter().copied().map(Value::Exact).collect(), share, bootstrap)

@@ -6,19 +6,15 @@ use toml::{Table, Value};
 
 use super::experiment::Grid;
 use super::provenance::{HIDDEN, Provenance};
-use crate::scenario::Source;
-use crate::support::files::path_error;
 use engine::base::{Error, error, text};
+use scenario::Source;
+use support::path_error;
 
 const PASSWORDS: [&str; 4] = ["requirepass", "masterauth", "primaryauth", "auth-pass"];
 
 /// Returns the scenarios. Their configuration files are written into `scratch`, under new names,
 /// because a stored name may lead anywhere.
-pub(crate) fn sources(
-    provenance: &Provenance,
-    grid: &Grid,
-    scratch: &Path,
-) -> Result<Vec<Source>, Error> {
+pub fn sources(provenance: &Provenance, grid: &Grid, scratch: &Path) -> Result<Vec<Source>, Error> {
     let mut sources = Vec::new();
     for index in 0..grid.scenario_count() {
         let mut source = provenance.source(index);

@@ -1,17 +1,16 @@
 //! Runs the remaining trials of an experiment in parallel.
 
-use crate::analysis::explain::causes::describe_misses;
-use crate::lab::experiment::{Experiment, Shard};
-use crate::lab::remaining::{Remaining, missing};
-use crate::lab::report::{course, rows::TrialRow};
-use crate::support::job::Job;
-use crate::support::parallel::par_filter_map;
+use crate::experiment::{Experiment, Shard};
+use crate::remaining::{Remaining, missing};
+use crate::report::{course, rows::TrialRow};
+use analysis::describe_misses;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, Error, tr};
 use engine::check::Onlooker;
 use engine::world::World;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
+use support::{Job, par_filter_map};
 
 /// A large cluster takes long to form, so each copy serves this many trials of a variant in a row.
 const TRIALS_PER_FORMATION: u64 = 10;
@@ -41,7 +40,7 @@ impl NewTrial {
     }
 }
 
-pub(crate) struct TrialRunner<'a> {
+pub struct TrialRunner<'a> {
     pub experiment: &'a Experiment,
     pub shard: Shard,
     pub job: &'a Job,
@@ -52,7 +51,7 @@ pub(crate) struct TrialRunner<'a> {
 }
 
 /// What the new trials show beyond their rows.
-pub(crate) struct NewTrials {
+pub struct NewTrials {
     /// For each point, the lengths of the trials that can be drawn.
     pub lengths: Vec<Vec<Dur>>,
     /// The first thing that went against the plan.
@@ -120,7 +119,7 @@ impl TrialRunner<'_> {
 }
 
 /// Returns the stored trials that now have another result.
-pub(crate) fn changed_trials<'a>(
+pub fn changed_trials<'a>(
     experiment: &Experiment,
     stored: &'a [TrialRow],
     again: &[TrialRow],

@@ -1,13 +1,13 @@
 //! Says what the steps of a scenario do.
 
-use crate::scenario::command_line;
 use engine::base::{Dur, listed, tr};
 use engine::world::plan::{Action, Plan};
 use engine::world::routine::{Routine, Schedule};
 use engine::world::trigger::Trigger;
+use scenario::command_line;
 
 /// Returns whether an action can interrupt a node or start a failover.
-pub(crate) fn is_fault(action: &Action) -> bool {
+pub fn is_fault(action: &Action) -> bool {
     match action {
         Action::Say { .. } | Action::Copy { .. } | Action::Remove { .. } => false,
         Action::Command { words, .. } | Action::RedisCli { words, .. } => {
@@ -19,7 +19,7 @@ pub(crate) fn is_fault(action: &Action) -> bool {
 }
 
 /// Returns what a step does and, if it has a trigger, the event that it waits for.
-pub(crate) fn step_in_words(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
+pub fn step_in_words(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
     let action = action_in_words(plan, action);
     let Some(Trigger { event, by }) = trigger else { return action };
     if *by == Dur::ZERO {
@@ -30,7 +30,7 @@ pub(crate) fn step_in_words(plan: &Plan, action: &Action, trigger: Option<&Trigg
 }
 
 /// Adds to the words of a step how long its fault lasts, and how often it is repeated.
-pub(crate) fn with_routine(mut step: String, routine: Option<Routine>) -> String {
+pub fn with_routine(mut step: String, routine: Option<Routine>) -> String {
     match routine {
         Some(Routine::Fault(Schedule { times, lasts, .. })) => {
             step.extend(lasts.map(|time| tr!(", for {}", "，持续 {}", time.rounded())));
@@ -152,7 +152,7 @@ mod tests {
 
     #[test]
     fn names_both_sides_unless_one_is_everybody_else() {
-        let s = crate::scenario::load("hunt/cluster".as_ref()).expect("a scenario");
+        let s = scenario::load("hunt/cluster".as_ref()).expect("a scenario");
         let names = |text: &str| text.split(' ').map(String::from).collect::<Vec<_>>();
         let slow = |to| Action::Slow { from: names("n1"), to: names(to), extra: Dur::ms(144) };
         let words = |action| step_in_words(&s.plan, &action, None);

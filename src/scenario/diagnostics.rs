@@ -2,9 +2,8 @@
 
 use std::{fmt, ops::Range, sync::Arc};
 
-use crate::support::files::printable;
-use crate::support::report::{Screen, Severity, Styles, excerpt, first_few, notice};
 use engine::base::Error;
+use support::{Screen, Severity, Styles, excerpt, first_few, notice, printable};
 
 /// Maximum number of errors to collect.
 pub const MAX_PROBLEMS: usize = 50;

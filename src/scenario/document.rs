@@ -13,7 +13,7 @@ const FIRST_KEYS: [&str; 9] = ["at", "kind", "name", "late", "node", "from", "of
 /// The tables of a step that are written with dotted keys.
 const DOTTED_TABLES: [&str; 2] = ["do", "expect"];
 
-pub(crate) struct Document {
+pub struct Document {
     /// The values that [`Document::into_text`] writes.
     pub file: Table,
     original: Table,

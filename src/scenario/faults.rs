@@ -11,13 +11,13 @@ use engine::rerun::drills::{ALL, ALL_REPLICAS, CLIENT, NO_FAULT, REPLICA, Standa
 use engine::world::plan::{Action, Plan};
 
 /// The key of the setting.
-pub(crate) const FAULT: &str = "fault";
+pub const FAULT: &str = "fault";
 
 /// Lost writes and gaps are only measured for a client that writes.
 const WRITER: &str = "kind = 'app'\nrate = 50";
 /// Most libraries ask the sentinels only for a new connection, and so may stay on an old master.
 const POOL: &str = "kind = 'app'\nrate = 5\nlibrary = 'redis-py-5'\ntimeout = '10s'";
-pub(crate) const POOL_NAME: &str = "pool";
+pub const POOL_NAME: &str = "pool";
 /// A server with declared data also has the files that its settings ask for.
 const DATA_SIZE: &str = "1mb";
 
@@ -95,7 +95,7 @@ pub(super) fn note_about_places(name: &str, plan: &Plan) -> Option<String> {
 }
 
 /// Adds the clients that watch a drill.
-pub(crate) fn add_clients(file: &mut Table) {
+pub fn add_clients(file: &mut Table) {
     let has_sentinels = file.contains_key("sentinel");
     let Value::Array(clients) = file.entry("client").or_insert(Value::Array(Vec::new())) else {
         return;
@@ -150,7 +150,7 @@ fn key_of_victims(fault: &StandardFault) -> &'static str {
 
 /// Returns the two settings that aim a standard fault at a node. `None` unless the fault exists and
 /// has one step.
-pub(crate) fn with_victim(name: &str, node: &str) -> Option<[String; 2]> {
+pub fn with_victim(name: &str, node: &str) -> Option<[String; 2]> {
     let fault = StandardFault::find(name).filter(|it| it.during.is_none() && name != NO_FAULT)?;
     Some([format!("{FAULT}={name}"), format!("step.0.do.{}={node}", key_of_victims(fault))])
 }

@@ -2,8 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Diagnostics, Secrets, library, named, read};
-use crate::support::files;
+use super::{Diagnostics, Secrets, named, read};
 use engine::base::{Error, tr};
 use engine::params::{did_you_mean, nearest};
 
@@ -21,14 +20,14 @@ pub struct Source {
     /// The directory against which relative paths are resolved.
     pub dir: PathBuf,
     /// What has become of the secrets in `text`. Its files, settings and typed commands follow.
-    pub(crate) secrets: Secrets,
+    pub secrets: Secrets,
     /// The settings that have changed `text` since it was read, with stand-ins for secrets.
-    pub(crate) settings: Vec<String>,
+    pub settings: Vec<String>,
 }
 
 impl Source {
     /// Returns a source that keeps its secrets.
-    pub(crate) fn new(name: &str, text: String, dir: &Path) -> Source {
+    pub fn new(name: &str, text: String, dir: &Path) -> Source {
         Source {
             name: name.into(),
             shown: name.into(),
@@ -40,12 +39,12 @@ impl Source {
     }
 
     /// Like [`source`], with stand-ins.
-    pub(crate) fn read(path: &Path, secrets: &Secrets) -> Result<Source, Box<Diagnostics>> {
+    pub fn read(path: &Path, secrets: &Secrets) -> Result<Source, Box<Diagnostics>> {
         Ok(source(path)?.with_stand_ins(secrets))
     }
 
     /// Replaces the secrets, unless that has been done.
-    pub(crate) fn with_stand_ins(mut self, secrets: &Secrets) -> Source {
+    pub fn with_stand_ins(mut self, secrets: &Secrets) -> Source {
         if !matches!(self.secrets, Secrets::Kept) {
             return self;
         }
@@ -59,7 +58,7 @@ impl Source {
     }
 
     /// Returns whether a text is this scenario, apart from the nodes that the user may have added.
-    pub(crate) fn differs_only_in_nodes(&self, text: &str) -> bool {
+    pub fn differs_only_in_nodes(&self, text: &str) -> bool {
         let without_nodes = |text: &str| {
             let mut file: toml::Table = text.parse().ok()?;
             file.remove("node");
@@ -69,7 +68,7 @@ impl Source {
     }
 
     /// Returns the source of an edited text, which has no new secrets.
-    pub(crate) fn with_text(&self, text: String) -> Source {
+    pub fn with_text(&self, text: String) -> Source {
         Source {
             name: self.name.clone(),
             shown: self.shown.clone(),
@@ -93,7 +92,7 @@ pub fn source(path: &Path) -> Result<Source, Box<Diagnostics>> {
 
 /// Like [`source`], but also returns notes about the file, such as its encoding.
 pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
-    let missing = if path.exists() || files::is_dash(path) { None } else { path.to_str() };
+    let missing = if path.exists() || support::is_dash(path) { None } else { path.to_str() };
     let built_in = built_in_named(path);
     let path = built_in.as_deref().unwrap_or(path);
     let shown = path.display().to_string();
@@ -107,8 +106,8 @@ pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diag
         );
         return Err(Diagnostics::whole_file(&shown, message, Some(unknown_name_help(name))));
     }
-    let text = if files::is_dash(path) {
-        files::read_stdin(MAX_BYTES)
+    let text = if support::is_dash(path) {
+        support::read_stdin(MAX_BYTES)
     } else {
         read_text(path, MAX_BYTES)
     };
@@ -118,7 +117,7 @@ pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diag
 
 /// Returns the built-in scenario that a path means. A file of that name hides it, but a folder does
 /// not.
-pub(crate) fn built_in_named(path: &Path) -> Option<PathBuf> {
+pub fn built_in_named(path: &Path) -> Option<PathBuf> {
     if path.exists() && !path.is_dir() {
         return None;
     }
@@ -143,15 +142,15 @@ fn unknown_name_help(name: &str) -> String {
 }
 
 /// Like [`read_source`], for a text that has already been read from `path`.
-pub(crate) fn source_of_text(
+pub fn source_of_text(
     path: &Path,
-    files::Text { text, encoding }: files::Text,
+    support::Text { text, encoding }: support::Text,
 ) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     let shown = path.display().to_string();
     if text.len() as u64 > MAX_BYTES {
-        return Err(Diagnostics::whole_file(&shown, files::too_large(MAX_BYTES), None));
+        return Err(Diagnostics::whole_file(&shown, support::too_large(MAX_BYTES), None));
     }
-    let stem = path.file_stem().filter(|_| !files::is_dash(path));
+    let stem = path.file_stem().filter(|_| !support::is_dash(path));
     let name = stem.map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
     let (text, note) = read::without_paste(text);
     let mut notes = Vec::new();
@@ -170,14 +169,14 @@ fn folder_of(path: &Path) -> &Path {
 }
 
 /// Returns a scenario's path as a word of a suggested command. A pipe cannot be read again.
-pub(crate) fn path_in_command(path: impl AsRef<Path>) -> String {
+pub fn path_in_command(path: impl AsRef<Path>) -> String {
     let path = if is_descriptor(path.as_ref()) { Path::new("FILE") } else { path.as_ref() };
-    crate::support::files::shell_quote(&path.to_string_lossy()).into_owned()
+    support::shell_quote(&path.to_string_lossy()).into_owned()
 }
 
 fn is_descriptor(path: &Path) -> bool {
     let folders = ["/dev", "/dev/fd", "/proc/self/fd"].map(Path::new);
-    files::is_dash(path) || path.parent().is_some_and(|folder| folders.contains(&folder))
+    support::is_dash(path) || path.parent().is_some_and(|folder| folders.contains(&folder))
 }
 
 /// Looks for a similarly named file in the same folder and returns its path.
@@ -201,9 +200,9 @@ pub(super) fn encoding_note(shown: &str, encoding: &str) -> String {
 
 /// Reads a text file from the disk or from [`library`]. The error message does not contain the
 /// path.
-pub(super) fn read_text(path: &Path, limit: u64) -> Result<files::Text, Error> {
+pub(super) fn read_text(path: &Path, limit: u64) -> Result<support::Text, Error> {
     match library::text(path) {
-        Some(text) => Ok(files::Text { text: text.into(), encoding: None }),
-        None => files::load_text(path, limit),
+        Some(text) => Ok(support::Text { text: text.into(), encoding: None }),
+        None => support::load_text(path, limit),
     }
 }

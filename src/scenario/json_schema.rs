@@ -13,7 +13,7 @@ use engine::redis::tools::clients::{LibraryRules, sentinel::Preset};
 use engine::world::net::NetModel;
 
 /// Returns the schema, in draft 7 of JSON Schema.
-pub(crate) fn json_schema() -> Value {
+pub fn json_schema() -> Value {
     let mut definitions = Map::new();
     for table in TABLES.iter().filter(|table| table.name != File::TABLE.name) {
         definitions.insert(id(table.name), object(&[table]));

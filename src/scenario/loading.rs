@@ -3,26 +3,24 @@
 use std::path::Path;
 
 use super::read::without_paste;
-use super::{
-    Diagnostics, Directives, Scenario, Secrets, Source, library, lower, read_source, vary,
-};
+use super::{Diagnostics, Directives, Scenario, Secrets, Source, lower, read_source, vary};
 use engine::base::Error;
 
 impl Source {
     /// Returns whether the scenario's expectations only retell a built-in story, so that other
     /// settings need not meet them. Those of a defect tell whether a change has fixed it.
-    pub(crate) fn is_built_in_story(&self, scenario: &Scenario) -> bool {
+    pub fn is_built_in_story(&self, scenario: &Scenario) -> bool {
         self.is_built_in() && scenario.script.breaks.is_empty()
     }
 
-    pub(crate) fn is_built_in(&self) -> bool {
+    pub fn is_built_in(&self) -> bool {
         library::has(&self.dir.to_string_lossy())
     }
 }
 
 impl Scenario {
     /// Loads a file, or a built-in scenario by its name.
-    pub(crate) fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
+    pub fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
         let (source, notes) = read_source(path)?;
         let source = source.with_stand_ins(&Secrets::default());
         let mut scenario = Scenario::read(&source, Directives::Known)?;
@@ -31,20 +29,20 @@ impl Scenario {
     }
 
     /// Like [`Scenario::load`], with `settings` applied. They do not change the text of `source`.
-    pub(crate) fn load_with(
+    pub fn load_with(
         path: &Path,
         settings: &[vary::Setting],
         directives: Directives,
     ) -> Result<Scenario, Error> {
         let (source, notes) = read_source(path)?;
         let source = source.with_stand_ins(&Secrets::default());
-        let mut scenario = crate::scenario::vary::vary(&source, settings, directives)?;
+        let mut scenario = crate::vary::vary(&source, settings, directives)?;
         scenario.notes.extend(notes);
         Ok(scenario)
     }
 
     /// Reads a text as it was pasted, and replaces its secrets.
-    pub(crate) fn read_pasted(mut source: Source) -> Result<Scenario, Box<Diagnostics>> {
+    pub fn read_pasted(mut source: Source) -> Result<Scenario, Box<Diagnostics>> {
         let note;
         (source.text, note) = without_paste(source.text);
         let source = source.with_stand_ins(&Secrets::default());
@@ -53,10 +51,7 @@ impl Scenario {
         Ok(scenario)
     }
 
-    pub(crate) fn read(
-        source: &Source,
-        directives: Directives,
-    ) -> Result<Scenario, Box<Diagnostics>> {
+    pub fn read(source: &Source, directives: Directives) -> Result<Scenario, Box<Diagnostics>> {
         lower::scenario(source, directives)
     }
 }

@@ -66,7 +66,7 @@ const KNOWN_FAILURES: [KnownFailure; 3] = [
 
 /// The pairs of releases that are in one cluster at the same time, each with the lower one first.
 #[derive(Default)]
-pub(crate) struct MixedCluster(BTreeSet<(Release, Release)>);
+pub struct MixedCluster(BTreeSet<(Release, Release)>);
 
 impl MixedCluster {
     pub fn of(releases: impl IntoIterator<Item = Release>) -> MixedCluster {

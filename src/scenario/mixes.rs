@@ -3,14 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::support::report::abbreviated_names;
 use engine::base::{Release, tr};
 use engine::params::Config;
 use engine::redis::formats::DumpFormat;
 use engine::redis::rules::{Rules, Version};
+use support::abbreviated_names;
 
 /// A master or a replica.
-pub(crate) struct ShardMember {
+pub struct ShardMember {
     name: String,
     /// The server and its series, such as `Redis 7.2`.
     series: String,
@@ -48,7 +48,7 @@ impl ShardMember {
 
 /// Servers of one series that cannot sync from servers of another one.
 #[derive(Default)]
-pub(crate) struct Mix {
+pub struct Mix {
     /// The indices of the servers that cannot sync.
     pub readers: Vec<usize>,
     /// Whether the others are replicas, so that it only matters after a failover.
@@ -59,7 +59,7 @@ pub(crate) struct Mix {
 }
 
 /// Returns the mixes, those that matter now first. A member is `None` if its version is unknown.
-pub(crate) fn mixes(members: &[Option<ShardMember>]) -> Vec<Mix> {
+pub fn mixes(members: &[Option<ShardMember>]) -> Vec<Mix> {
     let mut found = BTreeMap::<_, Mix>::new();
     let mut add = |is_after_failover, index, reader: &ShardMember, writer: &ShardMember| {
         let series = [reader.series.clone(), writer.series.clone()];

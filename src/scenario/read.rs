@@ -11,7 +11,7 @@ use super::table::{Key, Shape};
 use super::{lookalikes, schema::File, syntax};
 use engine::base::{Error, Localized, localized, tr};
 use engine::params::{choices, suggestion};
-use engine::redis_output::paste::clean_verbatim;
+use support::paste::clean_verbatim;
 
 /// A TOML value with its position.
 pub(super) type Value<'a> = Spanned<DeValue<'a>>;
@@ -312,7 +312,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::scenario::parse;
+    use crate::parse;
 
     #[test]
     fn stops_reading_after_too_many_errors() {

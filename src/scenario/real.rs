@@ -4,7 +4,7 @@ use engine::world::plan::Step;
 use std::collections::BTreeSet;
 use std::{net::IpAddr, sync::Arc};
 
-use crate::scenario::Scenario;
+use crate::Scenario;
 use engine::base::{Error, error, text, tr};
 use engine::check::Expect;
 use engine::real_server::Executable;
@@ -49,12 +49,12 @@ pub(super) fn unknown_directive_help() -> String {
 }
 
 /// A real server runs in a folder of its own, where a relative path would lead nowhere.
-pub(crate) fn absolute(path: &str) -> String {
+pub fn absolute(path: &str) -> String {
     std::path::absolute(path).map_or(path.into(), |path| path.display().to_string())
 }
 
 /// Lists the user's settings that real servers do not get at a site. `None` if they get all.
-pub(crate) fn overridden_settings(plan: &Plan, site: Site) -> Option<String> {
+pub fn overridden_settings(plan: &Plan, site: Site) -> Option<String> {
     let names = plan.nodes.iter().flat_map(|node| node.overridden_directives(site));
     let names = BTreeSet::from_iter(names.map(|name| format!("`{name}`")));
     (!names.is_empty()).then(|| Vec::from_iter(names).join(&tr!(", ", "、")))
@@ -62,7 +62,7 @@ pub(crate) fn overridden_settings(plan: &Plan, site: Site) -> Option<String> {
 
 impl Scenario {
     /// Returns a note that names the user's settings which real servers do not get.
-    pub(crate) fn overrides_note(&self) -> Option<String> {
+    pub fn overrides_note(&self) -> Option<String> {
         let list = overridden_settings(&self.plan, Site::World)?;
         Some(tr!(
             "Slotscope overrides these settings on real servers: {list}",
@@ -74,7 +74,7 @@ impl Scenario {
     ///
     /// # Errors
     /// Lists the [`obstacles`].
-    pub(crate) fn install(&mut self, program: &Arc<Executable>) -> Result<(), Error> {
+    pub fn install(&mut self, program: &Arc<Executable>) -> Result<(), Error> {
         let obstacles = obstacles(self, program).join(&tr!("; ", "；"));
         if !obstacles.is_empty() {
             let name = &self.name;
@@ -105,7 +105,7 @@ impl Scenario {
     }
 
     /// Replaces a settled start, which only the model has. Returns a note if there was one.
-    pub(crate) fn start_from_files(&mut self) -> Option<String> {
+    pub fn start_from_files(&mut self) -> Option<String> {
         if !self.plan.starts_settled() {
             return None;
         }
@@ -117,7 +117,7 @@ impl Scenario {
     }
 
     /// Returns the scenario with the model in place of any real program, as a file can express it.
-    pub(crate) fn on_the_model(&self) -> Scenario {
+    pub fn on_the_model(&self) -> Scenario {
         let mut scenario = self.clone();
         for node in &mut Arc::make_mut(&mut scenario.plan).nodes {
             Arc::make_mut(&mut node.rules).real = None;
@@ -127,7 +127,7 @@ impl Scenario {
 }
 
 /// Returns each obstacle once, as a clause.
-pub(crate) fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String> {
+pub fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String> {
     let plan = &scenario.plan;
     let mut found: Vec<String> = plan.nodes.iter().filter_map(of_node).collect();
     found.extend(of_declared_data(plan));
@@ -216,7 +216,7 @@ fn of_node(node: &NodeSpec) -> Option<String> {
 }
 
 /// Returns why real servers cannot take a step.
-pub(crate) fn of_action(action: &Action, program: &Executable) -> Option<String> {
+pub fn of_action(action: &Action, program: &Executable) -> Option<String> {
     let is_dump = |word: &String| {
         ["--rdb", "--functions-rdb", "--replica", "backup"].contains(&word.as_str())
     };
@@ -244,7 +244,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::scenario::{Scenario, Source, parse, write};
+    use crate::{Scenario, Source, parse, write};
 
     #[test]
     fn a_run_of_real_servers_is_saved_with_their_own_directives() {

@@ -1,10 +1,9 @@
 //! Errors for text that is not valid TOML: a file of another kind, or a slip in a scenario.
 
 use super::diagnostics::{MAX_PROBLEMS, Problem, line_of};
-use crate::support::files::shell_quote;
-use crate::support::report::reported_by;
 use engine::base::tr;
-use engine::redis_output::paste::{Kind, kind};
+use support::paste::{Kind, kind};
+use support::{reported_by, shell_quote};
 
 /// A kind of file that people mistake for a scenario.
 enum ForeignFile {

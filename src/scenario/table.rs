@@ -102,25 +102,25 @@ macro_rules! table {
         pub struct $table { $(pub $field: $type,)* }
 
         impl $table {
-            pub const TABLE: $crate::scenario::table::Table = $crate::scenario::table::Table {
+            pub const TABLE: $crate::table::Table = $crate::table::Table {
                 name: $name,
                 doc: $about,
-                keys: &[$($crate::scenario::table::key::<$type>(stringify!($field), $takes, $default, $doc),)*],
+                keys: &[$($crate::table::key::<$type>(stringify!($field), $takes, $default, $doc),)*],
                 takes_one_key: false,
             };
         }
 
-        impl $crate::scenario::read::FromValue for $table {
-            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Table($name);
+        impl $crate::read::FromValue for $table {
+            const SHAPE: $crate::table::Shape = $crate::table::Shape::Table($name);
 
             fn from_value(
-                value: &$crate::scenario::read::Value<'_>,
-                reader: &mut $crate::scenario::read::Reader,
+                value: &$crate::read::Value<'_>,
+                reader: &mut $crate::read::Reader,
             ) -> Option<Self> {
                 let mut table = $table::default();
                 let is_table = reader.table(value, Self::TABLE.keys, &mut |key, value, reader| {
-                    $(if key == const { $crate::scenario::table::Name::of(stringify!($field)) }.as_str() {
-                        $crate::scenario::read::read_into(&mut table.$field, value, reader);
+                    $(if key == const { $crate::table::Name::of(stringify!($field)) }.as_str() {
+                        $crate::read::read_into(&mut table.$field, value, reader);
                     })*
                 });
                 is_table.then_some(table)
@@ -140,28 +140,28 @@ macro_rules! one_of {
         pub enum $table { $($variant($type),)* }
 
         impl $table {
-            pub const TABLE: $crate::scenario::table::Table = $crate::scenario::table::Table {
+            pub const TABLE: $crate::table::Table = $crate::table::Table {
                 name: $name,
                 doc: $about,
-                keys: &[$($crate::scenario::table::key::<$type>(stringify!($variant), $takes, "", $doc),)*],
+                keys: &[$($crate::table::key::<$type>(stringify!($variant), $takes, "", $doc),)*],
                 takes_one_key: true,
             };
         }
 
-        impl $crate::scenario::read::FromValue for $table {
-            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Table($name);
+        impl $crate::read::FromValue for $table {
+            const SHAPE: $crate::table::Shape = $crate::table::Shape::Table($name);
 
             fn from_value(
-                value: &$crate::scenario::read::Value<'_>,
-                reader: &mut $crate::scenario::read::Reader,
+                value: &$crate::read::Value<'_>,
+                reader: &mut $crate::read::Reader,
             ) -> Option<Self> {
                 let mut found = None;
                 if !reader.require_one_entry(value) {
                     return None;
                 }
                 reader.table(value, Self::TABLE.keys, &mut |key, value, reader| {
-                    $(if key == const { $crate::scenario::table::Name::of(stringify!($variant)) }.as_str() {
-                        found = $crate::scenario::read::FromValue::from_value(value, reader).map($table::$variant);
+                    $(if key == const { $crate::table::Name::of(stringify!($variant)) }.as_str() {
+                        found = $crate::read::FromValue::from_value(value, reader).map($table::$variant);
                     })*
                 });
                 found
@@ -177,12 +177,12 @@ macro_rules! words {
         #[derive(Clone, Copy, PartialEq, Eq)]
         pub enum $name { $($(#[$variant_doc])* $variant,)* }
 
-        impl $crate::scenario::read::FromValue for $name {
-            const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Words(&[$($word),*]);
+        impl $crate::read::FromValue for $name {
+            const SHAPE: $crate::table::Shape = $crate::table::Shape::Words(&[$($word),*]);
 
             fn from_value(
-                value: &$crate::scenario::read::Value<'_>,
-                reader: &mut $crate::scenario::read::Reader,
+                value: &$crate::read::Value<'_>,
+                reader: &mut $crate::read::Reader,
             ) -> Option<Self> {
                 reader.word(value, &[$($word),*]).map(|i| [$($name::$variant),*][i])
             }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::support::report::{abbreviated_names, counted};
 use engine::base::tr;
 use engine::world::plan::Plan;
+use support::{abbreviated_names, counted};
 
 /// Names the versions of the nodes, such as "Redis 7.0".
-pub(crate) fn version_names(plan: &Plan) -> String {
+pub fn version_names(plan: &Plan) -> String {
     if let Some(program) = plan.real_program() {
         return match &program.upgrade {
             Some(new) => {
@@ -29,7 +29,7 @@ pub(crate) fn version_names(plan: &Plan) -> String {
 }
 
 /// Counts the nodes and their places: "3 masters, 3 replicas, 3 zones".
-pub(crate) fn deployment_summary(plan: &Plan) -> String {
+pub fn deployment_summary(plan: &Plan) -> String {
     let nodes = || plan.nodes.iter().filter(|node| node.start.is_by_itself());
     let sentinels = nodes().filter(|node| node.sentinel.is_some()).count();
     let servers = nodes().count() - sentinels;

@@ -3,14 +3,14 @@
 use engine::base::{Dur, Error, error, tr};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Gate {
+pub struct Gate {
     /// The condition as the user wrote it.
     text: String,
     pub limit: GateLimit,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum GateLimit {
+pub enum GateLimit {
     /// The number of failures that may be fatal.
     Fatal(usize),
     /// A quantile of the outage, and the time that it must stay below.

@@ -8,7 +8,7 @@ use indicatif::ProgressBar;
 use super::parallel::par_map_while;
 use engine::base::Error;
 
-pub(crate) struct Job {
+pub struct Job {
     pub bar: ProgressBar,
     pub stop: Arc<AtomicBool>,
     pub print_note: fn(Error),

@@ -17,12 +17,12 @@ use engine::base::halt::unless_interrupted;
 /// Rayon's global pool is left to the programs that use this library.
 static POOL: OnceLock<ThreadPool> = OnceLock::new();
 /// The usual stack of a main thread, so that whatever runs there also runs in the pool.
-pub(crate) const STACK_BYTES: usize = 8 << 20;
+pub const STACK_BYTES: usize = 8 << 20;
 /// A pool starts all of its threads at once, so it has no more than this, or one per core.
 const MAX_THREADS: usize = 256;
 
 /// Sets the number of worker threads. Zero means one per core. Has no effect after the first loop.
-pub(crate) fn set_threads(threads: u16) {
+pub fn set_threads(threads: u16) {
     POOL.get_or_init(|| new_pool(threads.into()));
 }
 
@@ -34,15 +34,12 @@ fn new_pool(threads: usize) -> ThreadPool {
 }
 
 /// Maps `0..count` in parallel.
-pub(crate) fn par_map<T: Send>(count: usize, f: impl Fn(usize) -> T + Sync) -> Vec<T> {
+pub fn par_map<T: Send>(count: usize, f: impl Fn(usize) -> T + Sync) -> Vec<T> {
     par_filter_map(count, |i| Some(f(i)))
 }
 
 /// Maps `0..count` in parallel, discarding `None` results.
-pub(crate) fn par_filter_map<T: Send>(
-    count: usize,
-    f: impl Fn(usize) -> Option<T> + Sync,
-) -> Vec<T> {
+pub fn par_filter_map<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
     run(count, &AtomicBool::new(false), &f)
 }
 
@@ -50,7 +47,7 @@ pub(crate) fn par_filter_map<T: Send>(
 ///
 /// # Errors
 /// Returns the error with the lowest index.
-pub(crate) fn try_par_map<T: Send, E: Send>(
+pub fn try_par_map<T: Send, E: Send>(
     count: usize,
     f: impl Fn(usize) -> Result<T, E> + Sync,
 ) -> Result<Vec<T>, E> {
@@ -60,17 +57,14 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
 /// Maps `0..count` in parallel, starting no new calls once `f` returns `None` or is interrupted.
 /// Returns the results up to the first gap. Later results are dropped, because they would be biased
 /// towards calls that finish quickly.
-pub(crate) fn par_map_while<T: Send>(
-    count: usize,
-    f: impl Fn(usize) -> Option<T> + Sync,
-) -> Vec<T> {
+pub fn par_map_while<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
     let call = |i| unless_interrupted(|| f(i))?;
     par_map_until(count, call, Option::is_none).into_iter().map_while(|result| result).collect()
 }
 
 /// Maps `0..count` in parallel, starting no new calls after a result that `is_last`. Returns the
 /// results of all calls, including those that were under way by then.
-pub(crate) fn par_map_until<T: Send>(
+pub fn par_map_until<T: Send>(
     count: usize,
     f: impl Fn(usize) -> T + Sync,
     is_last: impl Fn(&T) -> bool + Sync,

@@ -28,7 +28,7 @@ pub struct Ports {
 
 impl Ports {
     /// Restricts this process to the given port range. The bus ports are 10000 higher.
-    pub(crate) fn restrict(range: RangeInclusive<u16>) {
+    pub fn restrict(range: RangeInclusive<u16>) {
         ALLOWED_PORTS.get_or_init(|| range);
     }
 

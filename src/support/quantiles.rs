@@ -17,7 +17,7 @@ pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
 
 /// Where a quantile lies among sorted values.
 #[derive(Clone, Copy)]
-pub(crate) struct Position {
+pub struct Position {
     /// The indices of the two values around it.
     pub lower: usize,
     pub upper: usize,
@@ -26,7 +26,7 @@ pub(crate) struct Position {
 }
 
 /// Returns the position of the quantile `q` among `n` sorted values. `None` if `n` is 0.
-pub(crate) fn position(n: usize, q: f64) -> Option<Position> {
+pub fn position(n: usize, q: f64) -> Option<Position> {
     let last = n.checked_sub(1)?;
     let at = last as f64 * q.clamp(0.0, 1.0);
     let lower = (at.floor() as usize).min(last);

@@ -2,7 +2,7 @@
 
 /// The difference that does not count, as a share of the figure.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Tolerance(pub f64);
+pub struct Tolerance(pub f64);
 
 impl Tolerance {
     /// For two builds or versions. A change of a few percent may be just what a patch costs.

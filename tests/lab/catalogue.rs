@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use super::{Lab, unwrapped};
-use crate::support::{program::output, sweep};
+use crate::support::program::output;
 #[cfg(has_preload)]
 use crate::verify::virtual_time::server_of;
+use sampling::sweep;
 
 #[derive(Deserialize)]
 struct Catalogue {

@@ -8,8 +8,9 @@ use rayon::prelude::*;
 use serde_json::Value;
 
 use super::{Lab, json, number};
+use crate::support::no_mistakes;
 use crate::support::program::{optimised, output};
-use crate::support::{no_mistakes, sweep};
+use sampling::sweep;
 
 const HOSTS: [&str; 4] = ["a", "b", "c", "d"];
 

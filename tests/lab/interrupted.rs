@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::{Lab, QUICK};
 use crate::support::broken::setting;
 use crate::support::program::PROGRAM;
-use crate::support::sweep;
+use sampling::sweep;
 
 const TRIALS: &str = "60";
 

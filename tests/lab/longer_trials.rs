@@ -4,9 +4,10 @@ use rayon::prelude::*;
 use serde_json::Value;
 
 use super::{Lab, json, number};
+use crate::support::no_mistakes;
 use crate::support::program::{output, program};
 use crate::support::random::Case;
-use crate::support::{no_mistakes, sweep};
+use sampling::sweep;
 
 /// The rows of a scorecard that are no harms.
 const FIGURES: [&str; 6] = [

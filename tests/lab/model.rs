@@ -4,12 +4,12 @@ use std::path::Path;
 
 use crc::{CRC_64_XZ, Crc};
 use engine::trace::MODEL;
+use lab::{Experiment, FORMAT, Identity};
 use rayon::prelude::*;
-use slotscope::internal::lab::{Experiment, FORMAT, Identity};
 use slotscope::scenario;
 
 use super::offered::EXACT;
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Scenarios that together cover most of the model, some of them with other settings. The last is a
 /// large cluster.

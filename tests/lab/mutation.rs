@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::{Lab, json};
 use crate::support::program::{Output, optimised, output};
-use crate::support::sweep;
+use sampling::sweep;
 
 /// The scenarios from which the truth about a change comes.
 const SCENARIOS: u64 = 100;

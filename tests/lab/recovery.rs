@@ -3,7 +3,7 @@
 
 use super::{CLUSTER, KILL, Lab, NO_PAUSES, ROWS, json, unwrapped};
 use crate::support::program::{output, program};
-use crate::support::sweep;
+use sampling::sweep;
 
 /// A failover that takes longer than the ten seconds that a run lasts after its last step.
 const SLOW_FAILOVER: &str = r#"

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use engine::base::{Dur, Rng};
 use engine::world::plan::Action;
-use slotscope::internal::hunt::{Hunt, WINDOW};
 use slotscope::scenario::{self, Scenario};
+use verify::{Hunt, WINDOW};
 
 const VERSIONS: [&str; 6] =
     ["redis-6.2", "redis-7.0", "redis-7.4", "redis-8.2", "valkey-8.0", "valkey-9.1"];

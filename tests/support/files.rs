@@ -51,6 +51,13 @@ pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
 }
 
+/// Returns the paths of the built-in scenarios.
+pub fn scenario_files() -> Vec<String> {
+    let mut paths = files_ending("scenarios", ".toml");
+    paths.retain(|path| path != "scenarios/Cargo.toml");
+    paths
+}
+
 /// Makes a symbolic link. Windows lets few users do that.
 pub fn symlink(target: impl AsRef<Path>, link: impl AsRef<Path>) -> io::Result<()> {
     #[cfg(unix)]

@@ -9,8 +9,6 @@ pub mod memory;
 pub mod program;
 pub mod random;
 pub mod settled;
-#[path = "../../src/engine/base/sweep.rs"]
-pub mod sweep;
 pub mod transcript;
 
 pub use cluster::{Cluster, SETTINGS, ask_when_free};
@@ -18,7 +16,7 @@ pub use cluster::{Cluster, SETTINGS, ask_when_free};
 /// Panics unless redis-server and redis-cli of the simulated version are installed.
 #[track_caller]
 pub fn require_redis() {
-    if let Some(why) = slotscope::internal::fidelity::missing() {
+    if let Some(why) = verify::missing() {
         panic!("{why}");
     }
 }

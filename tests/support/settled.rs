@@ -9,9 +9,10 @@ use std::path::Path;
 use engine::base::{Dur, Rng};
 use engine::check::Run;
 use engine::trace::Level;
+use lab::{holm, ks_two_sample, measure};
 use rayon::prelude::*;
-use slotscope::internal::lab::{holm, ks_two_sample, measure, quantile, sorted};
 use slotscope::scenario;
+use support::{quantile, sorted};
 
 /// The level of significance for all metrics of one comparison together.
 const ALPHA: f64 = 0.01;

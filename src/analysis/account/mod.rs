@@ -36,7 +36,7 @@ pub struct Account {
     /// The worst comes first.
     pub stuck: Vec<StuckClient>,
     pub syncs: Syncs,
-    pub(crate) operations: Operations,
+    pub operations: Operations,
 }
 
 impl Account {

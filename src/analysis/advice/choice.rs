@@ -24,7 +24,7 @@ const IDLE: RemedyId = RemedyId(0);
 
 /// Returns what to do in a deployment that is in one of these cases. They must have the same nodes.
 /// `None` if the work was cancelled.
-pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
+pub fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
     let mut contest = Contest::new(cases, workers)?;
     contest.add_remedies(&[Intent::Wait, Intent::Restore, Intent::Replace], workers).ok()?;
     let mut has_fallbacks = false;

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use super::copies::Copies;
 use super::directory::Directory;
 use super::remedy::{Condition, Remedy, RemedyStep};
-use crate::support::report::sentence;
 use engine::base::tr;
 use engine::trace::HostId;
+use support::sentence;
 
 /// Returns what a remedy does, as one clause for its copies and for each group of similar steps.
 pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
@@ -109,7 +109,7 @@ pub(super) fn settle() -> String {
     tr!("wait until all processes have noticed the state", "等待所有进程察觉当前状态")
 }
 
-pub(crate) fn describe_wait(condition: &Condition, directory: &Directory) -> String {
+pub fn describe_wait(condition: &Condition, directory: &Directory) -> String {
     let name = |node: &HostId| &directory.entry(*node).name;
     match condition {
         Condition::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),

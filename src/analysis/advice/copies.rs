@@ -8,10 +8,9 @@ use std::collections::BTreeSet;
 
 use super::directory::{Contact, Directory};
 use super::remedy::{Remedy, RemedyStep};
-use crate::support::files::size;
-use crate::support::report::counted;
 use engine::base::tr;
 use engine::trace::HostId;
+use support::{counted, size};
 
 /// The commands that can neither replace nor delete a dataset.
 const HARMLESS: [&str; 3] =
@@ -28,7 +27,7 @@ const LOCAL: [&str; 6] = [
 
 /// The data of a real server.
 #[derive(Clone, Debug)]
-pub(crate) struct Holding {
+pub struct Holding {
     /// The master that the server belongs to.
     pub shard: HostId,
     pub source: CopySource,
@@ -55,7 +54,7 @@ impl Contact {
 
 /// Where the data that a server serves is copied from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CopySource {
+pub enum CopySource {
     Memory,
     /// The server does not reply.
     Files,

@@ -5,17 +5,17 @@ use std::collections::BTreeSet;
 
 use super::standing::{Standing, Writes};
 use super::{cluster, replication};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::{lost_masters, obstacle::LostMaster};
-use crate::slot::SlotSet;
+use crate::explain::gate::Gate;
+use crate::explain::{lost_masters, obstacle::LostMaster};
 use engine::base::tr;
 use engine::service::{Reason, Service};
 use engine::trace::HostId;
 use engine::world::World;
+use slot::SlotSet;
 
 /// The kinds of problems, most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum ProblemKind {
+pub enum ProblemKind {
     // A split.
     TwoMasters,
     /// The nodes are sentinels that name different ones of these masters.
@@ -67,7 +67,7 @@ pub(crate) enum ProblemKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Problem {
+pub struct Problem {
     pub kind: ProblemKind,
     pub nodes: Vec<HostId>,
     /// Empty unless the problem is about slots.
@@ -76,7 +76,7 @@ pub(crate) struct Problem {
 
 /// The step of a failover at which an outage is stuck.
 #[derive(Clone, Debug)]
-pub(crate) struct Stall {
+pub struct Stall {
     pub gate: Gate,
     /// The process whose reply or log shows it.
     pub witness: HostId,
@@ -85,7 +85,7 @@ pub(crate) struct Stall {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Diagnosis {
+pub struct Diagnosis {
     pub(super) scope: Scope,
     /// The nodes that belong to the deployment.
     pub members: Vec<HostId>,

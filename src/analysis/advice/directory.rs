@@ -4,18 +4,17 @@ use super::copies::Holding;
 use super::hazards::OtherGroups;
 use super::rehearsal::recovery_limit;
 use super::remedy::password;
-use crate::support::files::shell_quote;
-use crate::support::report::abbreviated_names;
 use engine::base::{Dur, Id as _};
 use engine::redis_output::Address;
 use engine::trace::HostId;
 use engine::world::World;
+use support::{abbreviated_names, shell_quote};
 
 /// The variable from which redis-cli takes its password.
 pub(crate) const PASSWORD: &str = "REDISCLI_AUTH";
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Directory {
+pub struct Directory {
     /// One for each node of the plan.
     pub entries: Vec<Contact>,
     /// The user with whom the operator logs in, unless it is the default user.
@@ -26,7 +25,7 @@ pub(crate) struct Directory {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Contact {
+pub struct Contact {
     pub name: String,
     /// `None` if the evidence does not show it.
     pub address: Option<Address>,
@@ -51,7 +50,7 @@ pub(crate) struct Contact {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum StateSign {
+pub enum StateSign {
     NoReply,
     /// The reply to a read-only command has these lines.
     Reply {

@@ -10,13 +10,13 @@ use super::copies::{Copies, is_harmless};
 use super::directory::{Contact, Directory};
 use super::remedy::{Remedy, RemedyStep};
 use super::{Advice, Recommendation, Until};
-use crate::support::report::abbreviated_names;
 use engine::base::tr;
 use engine::trace::HostId;
+use support::abbreviated_names;
 
 /// What the replies show of the groups that the sentinels monitor besides the one in question.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OtherGroups {
+pub struct OtherGroups {
     /// The names of the groups that are not known to be healthy.
     pub doubtful: BTreeSet<String>,
     /// Whether there may be groups that no reply names.
@@ -24,7 +24,7 @@ pub(crate) struct OtherGroups {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Hazard {
+pub enum Hazard {
     /// Starting or stopping these sentinels can set off or prevent a failover of another group.
     OtherGroups { sentinels: BTreeSet<HostId> },
     /// The dumps of `writers` may replace the files of the `stopped` servers.
@@ -32,7 +32,7 @@ pub(crate) enum Hazard {
 }
 
 /// Returns the reasons to withhold these remedies, at most one of each kind.
-pub(crate) fn hazards(remedies: &[&Remedy], directory: &Directory) -> Vec<Hazard> {
+pub fn hazards(remedies: &[&Remedy], directory: &Directory) -> Vec<Hazard> {
     let mut sentinels = BTreeSet::new();
     let mut overwrites = Vec::new();
     for remedy in remedies {
@@ -195,7 +195,7 @@ impl Hazard {
 }
 
 /// Returns `lead`, followed by the reasons.
-pub(crate) fn explain(lead: String, hazards: &[Hazard], directory: &Directory) -> String {
+pub fn explain(lead: String, hazards: &[Hazard], directory: &Directory) -> String {
     let mut sentences = vec![lead];
     sentences.extend(hazards.iter().map(|hazard| hazard.describe(directory)));
     sentences.join(&tr!(" ", ""))

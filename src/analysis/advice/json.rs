@@ -7,13 +7,13 @@ use super::diagnosis::Diagnosis;
 use super::directory::Directory;
 use super::script::ScriptBranch;
 use super::{Advice, Recommendation, RepairPlan, clauses, script};
-use crate::analysis::explain::gate::Gate;
+use crate::explain::gate::Gate;
 use engine::base::Dur;
 use engine::trace::HostId;
 use engine::world::World;
 
 #[derive(Serialize)]
-pub(crate) struct DiagnosisJson {
+pub struct DiagnosisJson {
     evidence: Option<CitationJson>,
     gate: Option<&'static str>,
     problems: Vec<String>,
@@ -32,13 +32,13 @@ impl DiagnosisJson {
 
 /// A line of a process's reply or log.
 #[derive(Serialize)]
-pub(crate) struct CitationJson {
+pub struct CitationJson {
     pub from: String,
     pub line: String,
 }
 
 #[derive(Serialize)]
-pub(crate) struct AdviceJson {
+pub struct AdviceJson {
     answer: AnswerJson,
     fallback: Option<PlanJson>,
     plans: Vec<PlanJson>,

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use super::Case;
 use super::diagnosis::Diagnosis;
-use crate::analysis::explain::copies::{covers, includes};
-use crate::slot::key_slot;
+use crate::explain::copies::{covers, includes};
 use engine::redis::data::keyspace::Databases;
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::dataset::Dataset;
+use slot::key_slot;
 
 /// The data of one node that a remedy throws away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

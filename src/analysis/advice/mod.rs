@@ -42,8 +42,7 @@ pub(crate) mod standing;
 
 use std::collections::BTreeMap;
 
-use crate::slot::SlotSet;
-pub(crate) use choice::advise;
+pub use choice::advise;
 use diagnosis::{Diagnosis, Scope};
 use directory::Directory;
 use engine::base::{Dur, tr};
@@ -54,15 +53,16 @@ use hazards::Hazard;
 pub(crate) use rehearsal::RehearsalOutcome;
 use rejection::RejectedRemedy;
 use remedy::{Remedy, RemedyStep};
-pub(crate) use report::no_remedy;
+pub use report::no_remedy;
 use script::ScriptBranch;
+use slot::SlotSet;
 
 /// The fewest nodes from which `redis-cli --cluster create` makes a cluster.
-pub(crate) const SMALLEST_CLUSTER: usize = 3;
+pub const SMALLEST_CLUSTER: usize = 3;
 
 /// One state that a deployment may be in.
 #[derive(Clone, Debug)]
-pub(crate) struct Case {
+pub struct Case {
     pub world: World,
     /// The record of the clients' writes, if the world is that of a run.
     pub book: Option<Book>,
@@ -124,7 +124,7 @@ impl Case {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Advice {
+pub struct Advice {
     /// The worst outcome of doing nothing.
     pub idle: RehearsalOutcome,
     /// For how long doing nothing was tried.
@@ -141,7 +141,7 @@ pub(crate) struct Advice {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Recommendation {
+pub enum Recommendation {
     /// This plan is safe, and works, in every case.
     Plan(Box<RepairPlan>),
     /// No plan is. These are the plans for each finding that has one.
@@ -153,7 +153,7 @@ pub(crate) enum Recommendation {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct RepairPlan {
+pub struct RepairPlan {
     /// See [`Case::finding`]. `None` if the plan holds in all cases.
     pub finding: Option<String>,
     pub remedy: Remedy,
@@ -167,7 +167,7 @@ pub(crate) struct RepairPlan {
 
 /// An obvious remedy that does more harm than the best one.
 #[derive(Clone, Debug)]
-pub(crate) struct HarmfulRemedy {
+pub struct HarmfulRemedy {
     /// The steps that do the harm. They are all alike.
     steps: Vec<RemedyStep>,
     /// See [`Case::supposition`].

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use super::diagnosis::{Diagnosis, ProblemKind};
 use super::directory::Directory;
-use crate::analysis::explain::prospect::ProspectSearch;
-use crate::scenario::watched_replica_notes;
+use crate::explain::prospect::ProspectSearch;
 use engine::base::{Lang, tr};
 use engine::world::World;
+use scenario::watched_replica_notes;
 
 /// Kills n1 in a copy of the world, and says why it is not replaced, if it is not.
-pub(crate) fn of_first_master(w: &World) -> Option<String> {
+pub fn of_first_master(w: &World) -> Option<String> {
     let obstacle = ProspectSearch::of_first_master(w.clone())?.obstacle?;
     let reason = obstacle.get(Lang::current());
     Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
@@ -18,7 +18,7 @@ pub(crate) fn of_first_master(w: &World) -> Option<String> {
 
 /// Names the servers that deny a command of a failover to the sentinels, and a replica that these
 /// monitor in place of its master.
-pub(crate) fn of_settings(w: &World) -> Vec<String> {
+pub fn of_settings(w: &World) -> Vec<String> {
     if w.is_cluster() {
         return Vec::new();
     }
@@ -30,7 +30,7 @@ pub(crate) fn of_settings(w: &World) -> Vec<String> {
 }
 
 /// Returns the obstacles that the replies of one sentinel do not show.
-pub(crate) fn hidden_from_replies(w: &World) -> Vec<String> {
+pub fn hidden_from_replies(w: &World) -> Vec<String> {
     let mut obstacles = of_settings(w);
     let mut ids = BTreeSet::new();
     let mut sentinels = w.node_hosts().filter_map(|host| w.sentinel(host));

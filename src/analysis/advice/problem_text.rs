@@ -2,8 +2,8 @@
 
 use super::diagnosis::{Problem, ProblemKind};
 use super::directory::Directory;
-use crate::slot::{SLOTS, SlotSet};
 use engine::base::tr;
+use slot::{SLOTS, SlotSet};
 
 /// Like `tr!`, with one English sentence for a count of one, and another for all other counts. The
 /// Chinese sentence must suit both.

@@ -8,7 +8,7 @@ use super::loss::{self, Discard};
 use super::machines::is_responsive;
 use super::remedy::{Condition, Remedy, RemedyStep};
 use super::standing::Standing;
-use crate::analysis::explain::gate::Gate;
+use crate::explain::gate::Gate;
 use engine::base::{Dur, SimTime};
 use engine::rerun::Branch;
 use engine::trace::HostId;
@@ -23,7 +23,7 @@ const REPLY_TIME: Dur = Dur::secs(15);
 /// The time between two looks at the deployment.
 const CHECK_INTERVAL: Dur = Dur::ms(500);
 /// The time between two attempts of a wait, as in the script.
-pub(crate) const RETRY: Dur = Dur::secs(1);
+pub const RETRY: Dur = Dur::secs(1);
 /// For how long a deployment has to stay healthy.
 const MIN_HEALTHY_TIME: Dur = Dur::secs(5);
 /// A manual failover has either happened within this time, or been given up.
@@ -38,7 +38,7 @@ const DELAYS: [Dur; 4] = [Dur::ZERO, LONG_DELAY, Dur::secs(180), Dur::secs(2)];
 const LONG_DELAY: Dur = Dur::secs(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     Master,
     Replica,
 }
@@ -48,7 +48,7 @@ pub(crate) type Roles = BTreeMap<HostId, Role>;
 
 /// What a remedy has achieved, and what it has cost.
 #[derive(Clone, Debug)]
-pub(crate) struct RehearsalOutcome {
+pub struct RehearsalOutcome {
     pub standing: Standing,
     /// The step at which the failover is stuck in the end.
     pub gate: Option<Gate>,
@@ -134,7 +134,7 @@ pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> RehearsalOutc
     RehearsalOutcome { is_urgent: is_late && is_unchanged, ..outcome }
 }
 
-pub(crate) struct Rehearsal {
+pub struct Rehearsal {
     pub branch: Branch,
     scope: Scope,
     began: SimTime,
@@ -363,7 +363,7 @@ impl Rehearsal {
 }
 
 /// Returns how long a deployment may take to recover by itself.
-pub(crate) fn recovery_limit(w: &World) -> Dur {
+pub fn recovery_limit(w: &World) -> Dur {
     if w.plan.nodes.len() >= MANY_NODES && w.is_cluster() {
         return reaction_time(w);
     }
@@ -379,7 +379,6 @@ pub(super) fn reaction_time(w: &World) -> Dur {
 mod tests {
     use std::path::Path;
 
-    use crate::scenario;
     use engine::base::Dur;
     use engine::check::Book;
     use engine::rerun::Branch;
@@ -390,7 +389,7 @@ mod tests {
     #[test]
     fn writes_that_come_back_do_not_hide_those_that_are_lost() {
         let file = "tests/fixtures/inputs/outage/needless-failover.toml";
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
         let mut world = World::new(scenario::load(&path).unwrap().plan, 1, Level::Notice);
         assert!(world.run_until_formed());
         let mut book = Book::default();

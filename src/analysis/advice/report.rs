@@ -12,11 +12,11 @@ use super::remedy::RemedyStep;
 use super::script::listing;
 use super::standing::Standing;
 use super::{Advice, HarmfulRemedy, Recommendation, RepairPlan, Until};
-use crate::analysis::explain::gate::Gate;
-use crate::support::report::{Report, Tone, counted, sentence};
+use crate::explain::gate::Gate;
 use engine::base::{Dur, Lang, tr};
 use engine::trace::HostId;
 use engine::world::World;
+use support::{Report, Tone, counted, sentence};
 
 /// The number of clauses in the summary of a plan, besides the one about a copy.
 const MAX_CLAUSES: usize = 4;
@@ -192,7 +192,7 @@ impl Advice {
     }
 }
 
-pub(crate) fn no_remedy() -> String {
+pub fn no_remedy() -> String {
     tr!(
         "Slotscope knows no safe repair for this state.",
         "Slotscope 没有能安全修复当前状态的办法。"

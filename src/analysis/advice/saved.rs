@@ -5,12 +5,12 @@ use std::sync::Arc;
 use super::directory::Directory;
 use super::rehearsal::Rehearsal;
 use super::{Case, RepairPlan};
-use crate::scenario::Scenario;
 use engine::base::{Dur, Lang};
 use engine::world::plan::{Action, Step};
+use scenario::Scenario;
 
 /// Returns `history`, which leads to the case, continued with the steps of the plan.
-pub(crate) fn scenario(history: &Scenario, case: &Case, plan: &RepairPlan) -> Scenario {
+pub fn scenario(history: &Scenario, case: &Case, plan: &RepairPlan) -> Scenario {
     let mut rehearsal = Rehearsal::new(case, 0);
     rehearsal.follow(&plan.remedy);
     let formed = case.world.formed_at.unwrap_or_default();

@@ -1,9 +1,9 @@
 //! Decides whether clients can write now, and says so. A world ([`super::Diagnosis`]), replies
 //! (`what_if`) and logs (`ingest`) each fill in [`Writes`].
 
-use crate::slot::SLOTS;
-use crate::support::report::counted;
 use engine::base::tr;
+use slot::SLOTS;
+use support::counted;
 
 /// How well a deployment is, from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

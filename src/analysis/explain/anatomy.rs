@@ -2,9 +2,7 @@
 
 use super::recap::Recap;
 use super::{Failover, rules_at, words};
-use crate::analysis::account::failovers::{
-    Answer, AttemptRecord, FailoverRecord, Failovers, TracedRun,
-};
+use crate::account::failovers::{Answer, AttemptRecord, FailoverRecord, Failovers, TracedRun};
 use engine::base::{SimTime, tr};
 use engine::redis::registry::Registry;
 use engine::trace::{DenyReason, Event, Fact, FailoverKind, HostId, Trace};
@@ -37,7 +35,7 @@ pub struct Refusal {
 }
 
 /// An event in the chain of causes of a failover.
-pub(crate) struct ChainLink<'a> {
+pub struct ChainLink<'a> {
     pub event: &'a Event,
     /// The rule behind it, in the version and with the timeout of its node.
     pub why: Option<String>,
@@ -51,13 +49,13 @@ pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> 
 }
 
 /// Like [`failovers`], from an account.
-pub(crate) fn views(run: TracedRun<'_>, all: &Failovers) -> Vec<Failover> {
+pub fn views(run: TracedRun<'_>, all: &Failovers) -> Vec<Failover> {
     let tried = all.notable().into_iter().filter(|it| it.is_won() || it.is_failed());
     tried.filter_map(|record| Failover::of(record, &Recap::of(record, run))).collect()
 }
 
 /// Returns the [`failovers`] of a world and then its unreplaced masters, each with its recap.
-pub(crate) fn analyse(w: &World, failovers: &Failovers) -> Vec<(Failover, Recap)> {
+pub fn analyse(w: &World, failovers: &Failovers) -> Vec<(Failover, Recap)> {
     let run = TracedRun::of(w);
     let mut all = Vec::new();
     for record in failovers.notable() {
@@ -69,7 +67,7 @@ pub(crate) fn analyse(w: &World, failovers: &Failovers) -> Vec<(Failover, Recap)
 
 impl Failover {
     /// Returns `None` unless the record is from a cluster.
-    pub(crate) fn of(record: &FailoverRecord, recap: &Recap) -> Option<Failover> {
+    pub fn of(record: &FailoverRecord, recap: &Recap) -> Option<Failover> {
         let details = record.cluster()?;
         Some(Failover {
             kind: record.kind,
@@ -89,7 +87,7 @@ impl Failover {
         })
     }
 
-    pub(crate) fn chain_links<'a>(&self, w: &'a World) -> Vec<ChainLink<'a>> {
+    pub fn chain_links<'a>(&self, w: &'a World) -> Vec<ChainLink<'a>> {
         let events = self.chain.iter().filter_map(|&id| w.trace.get(id));
         let link = |(event, &timeout)| ChainLink { event, why: self.rule_of(w, event, timeout) };
         events.zip(&self.chain_timeouts).map(link).collect()

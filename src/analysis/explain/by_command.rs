@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::account::Account;
-use crate::analysis::account::failovers::{
+use crate::account::Account;
+use crate::account::failovers::{
     AttemptRecord, EventKind, FailoverEvent, FailoverRecord, SecondMaster, TracedRun,
 };
-use crate::support::report::abbreviated_names;
 use engine::base::{SimTime, tr};
 use engine::trace::HostId;
+use support::abbreviated_names;
 
 /// A `CLUSTER FAILOVER` that its replica gave up.
 struct Timeout<'a> {

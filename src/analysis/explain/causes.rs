@@ -6,7 +6,6 @@
 use engine::world::journal::Miss;
 use std::collections::BTreeMap;
 
-use crate::support::report::abbreviated_names;
 use engine::base::tr;
 use engine::redis::tools::cli::subcommand;
 use engine::rerun::HarmKind;
@@ -15,15 +14,16 @@ use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::plan::Action;
 use engine::world::routine::Routine;
+use support::abbreviated_names;
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const MAX_LINE_CHARS: usize = 120;
 
-pub(crate) type Causes = BTreeMap<HarmKind, Culprits>;
+pub type Causes = BTreeMap<HarmKind, Culprits>;
 
 /// The entries of the journal that are to blame for a harm.
 #[derive(Clone, Debug)]
-pub(crate) struct Culprits {
+pub struct Culprits {
     pub faults: Vec<Entry>,
     /// Whether later faults would have done the same harm without them.
     pub has_rivals: bool,
@@ -74,7 +74,7 @@ pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
 }
 
 /// Names a fault or a command, with its time.
-pub(crate) fn describe_fault(w: &World, fault: &Entry) -> String {
+pub fn describe_fault(w: &World, fault: &Entry) -> String {
     describe_fault_of(w, fault, fault.node.map_or("", |node| w.names.host_name(node)))
 }
 
@@ -149,7 +149,7 @@ pub(crate) fn shorten_command(w: &World, command: &str) -> String {
 }
 
 /// Names the first step that hit nothing, and counts the others.
-pub(crate) fn describe_misses(w: &World) -> Option<String> {
+pub fn describe_misses(w: &World) -> Option<String> {
     let (&Miss { kind, node, at }, others) = w.journal.misses.split_first()?;
     let at = at.since(w.formed_at?).readable();
     let text = match kind.and(node).map(|node| w.names.host_name(node)) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::account::Account;
+use crate::account::Account;
 use engine::base::{Dur, SimTime};
 use engine::check::{self, Outcome, ledger::LossGroup};
 use engine::rerun::{Amount, first_master};
@@ -14,7 +14,7 @@ use engine::world::journal::Entry;
 /// What went wrong, and in which shard. In a rerun, another node may be its master, so a shard goes
 /// by its first one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Symptom {
+pub enum Symptom {
     Outage(Reason, HostId),
     Loss(check::Cause, Option<HostId>),
 }
@@ -22,7 +22,7 @@ pub(crate) enum Symptom {
 /// One master's part in an outage, or writes that were lost in one way. Times count from the
 /// formation, which differs between seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Episode {
+pub struct Episode {
     pub from: Dur,
     pub to: Dur,
     pub symptom: Symptom,
@@ -33,7 +33,7 @@ pub(crate) struct Episode {
 }
 
 /// The faults and commands that each episode needs.
-pub(crate) struct Blame(pub BTreeMap<Episode, Vec<Entry>>);
+pub struct Blame(pub BTreeMap<Episode, Vec<Entry>>);
 
 impl Blame {
     pub fn of(&self, episode: Episode) -> &[Entry] {
@@ -96,6 +96,6 @@ fn shard_of(w: &World, node: HostId) -> HostId {
     first_master(w, node).unwrap_or(node)
 }
 
-pub(crate) fn since_formed(w: &World, at: SimTime) -> Dur {
+pub fn since_formed(w: &World, at: SimTime) -> Dur {
     at.since(w.formed_at.unwrap_or_default())
 }

@@ -4,9 +4,8 @@
 use super::episodes::since_formed;
 use super::operations::slot_move_sentence;
 use super::outage::names;
-use crate::analysis::account::Account;
-use crate::analysis::account::operations::Operations;
-use crate::support::report::{bytes, counted, fine_percent, grouped, percent};
+use crate::account::Account;
+use crate::account::operations::Operations;
 use engine::base::{Dur, Histogram, tr};
 use engine::check::{Ledger, ledger::clients};
 use engine::service::Span;
@@ -14,6 +13,7 @@ use engine::service::syncs::{SyncCause, Syncs};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::readings::{Period, Readings};
+use support::{bytes, counted, fine_percent, grouped, percent};
 
 /// In a smaller sample, the 99th percentile says no more than the maximum.
 pub(crate) const MIN_P99_SAMPLE: u64 = 100;
@@ -25,7 +25,7 @@ const NOTABLE_BUFFER_BYTES: u64 = 1 << 20;
 pub(crate) const SYNC_DOMINANCE: u64 = 10;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Experience<'a> {
+pub struct Experience<'a> {
     /// `None` without an application.
     pub readings: Option<Readings>,
     /// Whether the readings include the replicas, which those of real servers do not.
@@ -43,7 +43,7 @@ pub(crate) struct Experience<'a> {
 
 /// A part of an [`Experience`] that has its own sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Topic {
+pub enum Topic {
     SlotMove,
     StaleReads,
     Sync,
@@ -52,13 +52,13 @@ pub(crate) enum Topic {
 }
 
 /// What a run without failovers and outages was about.
-pub(crate) struct Headline {
+pub struct Headline {
     pub topic: Topic,
     pub sentence: String,
 }
 
 /// Returns the requests before the first fault, if clients were still dropping some at its end.
-pub(crate) fn overload(w: &World) -> Option<Period> {
+pub fn overload(w: &World) -> Option<Period> {
     let readings = w.readings()?;
     let first_fault = w.journal.entries.first().map_or(w.now(), |entry| entry.from);
     let count = |time: Dur| (time.0 / readings.period.0) as usize;

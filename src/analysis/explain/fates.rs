@@ -3,8 +3,8 @@
 use super::recap::Recap;
 use super::summary::Restart;
 use super::{by_command, just_before};
-use crate::analysis::account::Account;
-use crate::analysis::account::failovers::{Absence, TracedRun};
+use crate::account::Account;
+use crate::account::failovers::{Absence, TracedRun};
 use engine::world::World;
 use engine::world::probe::stances::Role;
 

@@ -1,7 +1,6 @@
 //! Explains why a deployment does not form.
 
 use super::prospect::ProspectSearch;
-use crate::support::report::counted;
 use engine::base::{Address, Id, Lang, SimTime, tr};
 use engine::redis::{Addr, repl::LinkState, server::Server, tools::cli::Admin};
 use engine::redis::{sentinel::HELLO_CHANNEL, users::DEFAULT};
@@ -10,6 +9,7 @@ use engine::service::Service;
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, HostId, Names};
 use engine::world::{FORMATION_LIMIT, World, probe::ready::Shortfall};
+use support::counted;
 
 struct SyncFailure<'a> {
     master: HostId,

@@ -1,7 +1,7 @@
 //! The sentences about what clients have suffered: outages, stalls, second masters and being stuck.
 
 use super::outage::names;
-use crate::analysis::account::Account;
+use crate::account::Account;
 use engine::base::{Dur, tr};
 use engine::check::Writes;
 use engine::redis::tools::clients::{LibraryRules, history::Setback};
@@ -10,7 +10,7 @@ use engine::trace::HostId;
 use engine::world::World;
 
 /// Says how long writes were down. `None` if they never were.
-pub(crate) fn outages_sentence(availability: &Availability) -> Option<String> {
+pub fn outages_sentence(availability: &Availability) -> Option<String> {
     let longest = availability.longest_outage()?.span.length().readable();
     let count = availability.outages.len();
     let total = availability.downtime().readable();
@@ -31,7 +31,7 @@ pub(crate) fn outages_sentence(availability: &Availability) -> Option<String> {
 }
 
 /// Explains why the longest outage exceeds a client's longest gap, which is that of one shard.
-pub(crate) fn shifting_sentence(account: &Account) -> Option<String> {
+pub fn shifting_sentence(account: &Account) -> Option<String> {
     let outage = account.availability.longest_outage()?;
     let has_shifted = outage.time_by_slots.keys().any(|&slots| slots < outage.slots.len());
     let mut clients =
@@ -43,7 +43,7 @@ pub(crate) fn shifting_sentence(account: &Account) -> Option<String> {
 }
 
 /// Says for how long forks held writes up. `None` if they never did.
-pub(crate) fn stalls_sentence(availability: &Availability) -> Option<String> {
+pub fn stalls_sentence(availability: &Availability) -> Option<String> {
     let longest = availability.stalls.iter().map(|stall| stall.span.length()).max()?.readable();
     Some(match availability.stalls.len() {
         1 => tr!("A fork stalled writes for {longest}.", "一次 fork 让写入停顿了 {longest}。"),
@@ -56,7 +56,7 @@ pub(crate) fn stalls_sentence(availability: &Availability) -> Option<String> {
 
 /// Says for how long clients could have written to two masters, for runs whose writes are not
 /// counted. `None` if they never could.
-pub(crate) fn split_sentence(availability: &Availability) -> Option<String> {
+pub fn split_sentence(availability: &Availability) -> Option<String> {
     let total = Dur(availability.splits().map(|time| time.in_reach.0).sum());
     (total > Dur::ZERO).then(|| {
         let total = total.readable();
@@ -68,7 +68,7 @@ pub(crate) fn split_sentence(availability: &Availability) -> Option<String> {
 }
 
 /// Gives the gap in which a client was stuck.
-pub(crate) fn stuck_sentence(w: &World, writes: &Writes, stuck: &StuckClient) -> String {
+pub fn stuck_sentence(w: &World, writes: &Writes, stuck: &StuckClient) -> String {
     let client = w.names.host_name(stuck.client);
     let Some(longest) = writes.of_client(stuck.client).and_then(|it| it.gap_length()) else {
         return tr!("The client \"{client}\" could never write.", "客户端“{client}”始终无法写入。");
@@ -105,7 +105,7 @@ pub(crate) fn stuck_sentence(w: &World, writes: &Writes, stuck: &StuckClient) ->
 }
 
 /// Says what some stuck clients met. Only a rerun can tell which setting is to blame.
-pub(crate) fn why_stuck(w: &World, clients: &[HostId], setback: Setback) -> String {
+pub fn why_stuck(w: &World, clients: &[HostId], setback: Setback) -> String {
     let clients = names(w, clients);
     let setback = describe_setback(setback);
     tr!(
@@ -115,7 +115,7 @@ pub(crate) fn why_stuck(w: &World, clients: &[HostId], setback: Setback) -> Stri
 }
 
 /// Says what keeps a client on a replica: its address, or its library.
-pub(crate) fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
+pub fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
     let app = w.client(stuck.client)?.app()?.spec();
     if stuck.setback != Setback::ReadOnly {
         return None;
@@ -148,7 +148,7 @@ pub(crate) fn why_on_replica(w: &World, stuck: &StuckClient) -> Option<String> {
     })
 }
 
-pub(crate) fn describe_setback(setback: Setback) -> String {
+pub fn describe_setback(setback: Setback) -> String {
     match setback {
         Setback::Unconfirmed => {
             tr!("too few replicas confirmed the writes", "确认写入的从节点不够")

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use super::episodes::since_formed;
 use super::outage::names;
-use crate::support::report::{bytes, counted};
 use engine::base::{Id as _, SimTime, tr};
 use engine::check::Cause;
 use engine::check::ledger::{Loss, LossCourse, LossGroup, LostData};
 use engine::trace::{Event, Fact, HostId, sentinel::Kind};
 use engine::world::World;
 use engine::world::probe::stances::Role;
+use support::{bytes, counted};
 
 /// The event that removed the last copy.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Removal {
+pub struct Removal {
     pub node: HostId,
     pub at: SimTime,
     /// Otherwise its process ended, and it had no append-only file.
@@ -22,7 +22,7 @@ pub(crate) struct Removal {
 }
 
 /// Returns `None` if a node still has the writes, or the trace does not show it.
-pub(crate) fn removal(w: &World, loss: Loss) -> Option<Removal> {
+pub fn removal(w: &World, loss: Loss) -> Option<Removal> {
     let (node, mut since) = match loss.copy_on {
         Some(replica) => (replica, loss.at),
         None => (loss.course.master()?, loss.last_ack),
@@ -77,7 +77,7 @@ pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<Strin
 }
 
 /// Says when the first and the last of some lost writes were acknowledged.
-pub(crate) fn ack_period(w: &World, lost: &LossGroup) -> String {
+pub fn ack_period(w: &World, lost: &LossGroup) -> String {
     let time = |at| since_formed(w, at).readable();
     let Some((first, last)) = lost.ack_times() else {
         return tr!("until {}", "{} 之前", time(lost.loss.last_ack));
@@ -88,7 +88,7 @@ pub(crate) fn ack_period(w: &World, lost: &LossGroup) -> String {
 
 /// Returns the event that lost the writes, and what became of their last copy. An event has no time
 /// if it came before the writes, or if the loss was only noticed later.
-pub(crate) fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String)> {
+pub fn loss_events(w: &World, loss: Loss) -> Vec<(Option<SimTime>, String)> {
     let sync = removal(w, loss).filter(|removal| removal.is_by_sync);
     let copy = match (sync, loss.copy_on.map(|node| w.names.host_name(node))) {
         (Some(_), Some(node)) => {

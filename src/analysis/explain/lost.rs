@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use super::copies::{self, Relation};
 use super::obstacle::{Drawback, Heir, LostMaster, Obstacle, Votes};
 use super::sentinel;
-use crate::slot::{SLOTS, SlotSet};
 use engine::base::Id as _;
 use engine::redis::bus::node::{Flags, Row};
 use engine::redis::rules::{Cluster, majority};
@@ -14,9 +13,10 @@ use engine::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId
 use engine::service::{Reason, Service};
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
+use slot::{SLOTS, SlotSet};
 
 /// Returns the masters that do not serve, and that nobody has replaced.
-pub(crate) fn lost_masters(w: &World, service: &Service) -> Vec<LostMaster> {
+pub fn lost_masters(w: &World, service: &Service) -> Vec<LostMaster> {
     if service.is_up() {
         return Vec::new();
     }
@@ -40,7 +40,7 @@ pub(crate) fn lost_masters(w: &World, service: &Service) -> Vec<LostMaster> {
 
 /// Returns what the nodes know about a master without sentinels. `None` if it is running and needs
 /// no replacement. `node` is `None` outside a cluster.
-pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster> {
+pub fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster> {
     let connectivity = Connectivity { w };
     let mut lost = LostMaster { name: w.names.host_name(host).into(), ..LostMaster::default() };
     let view = node.and_then(|node| observer(connectivity, host, node));
@@ -211,13 +211,13 @@ fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Optio
 }
 
 /// Returns whether a node is cut off from most voters, so that its view may be outdated.
-pub(crate) fn is_outnumbered(w: &World, node: HostId) -> bool {
+pub fn is_outnumbered(w: &World, node: HostId) -> bool {
     !w.net.cuts.is_empty() && !w.isolating_faults(node, w.now()).is_empty()
 }
 
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several
 /// masters claim a slot, the one with the highest configEpoch owns it.
-pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
+pub fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
     let mut claims = Vec::from_iter(newest_claims(w));
     claims.sort_by_key(|(_, claim)| Reverse(claim.epoch));
     let mut free = SlotSet::from_range(0..=SLOTS - 1);

@@ -2,24 +2,24 @@
 
 use std::collections::BTreeSet;
 
-use crate::scenario::console::steps;
 use engine::base::{Dur, Id as _};
 use engine::trace::HostId;
 use engine::world::{World, plan::Action};
+use scenario::steps;
 
 /// Actions of one kind that are this close together share a mark.
 const SAME_MARK_WITHIN: Dur = Dur::ms(1);
 /// A mark names at most this many hosts.
 const MAX_NAMES: usize = 3;
 
-pub(crate) struct Mark {
+pub struct Mark {
     pub at: Dur,
     pub text: String,
     pub is_fault: bool,
 }
 
 /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
-pub(crate) fn past_marks(w: &World) -> Vec<Mark> {
+pub fn past_marks(w: &World) -> Vec<Mark> {
     let mut steps = Vec::from_iter(w.step_times().filter(|(at, _)| *at <= w.now()));
     steps.sort_by_key(|(at, _)| *at);
     let formed = w.formed_at.unwrap_or_default();
@@ -64,7 +64,7 @@ fn side_names(w: &World, names: &[String]) -> Vec<String> {
 }
 
 /// Returns the zone that consists of just these nodes, if there are several.
-pub(crate) fn zone_of<'a>(w: &'a World, nodes: &BTreeSet<HostId>) -> Option<&'a str> {
+pub fn zone_of<'a>(w: &'a World, nodes: &BTreeSet<HostId>) -> Option<&'a str> {
     let zone_of = |node: HostId| w.plan.nodes.get(node.index())?.place.zone.as_deref();
     let zone = zone_of(*nodes.first()?)?;
     let is_inside = |node: &HostId| w.hosts[*node].boots > 0 && zone_of(*node) == Some(zone);

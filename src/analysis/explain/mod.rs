@@ -1,7 +1,7 @@
 //! Explanations of failovers. [`failovers`] returns those of a trace, with their trigger, phases,
 //! chain of causes, votes, losing replicas, and special mechanisms.
 //!
-//! The [account](crate::analysis::account::failovers) has the record of each failover, and this
+//! The [account](crate::account::failovers) has the record of each failover, and this
 //! module words it. Functions that explain the current state of a run, such as [`waits_for`], also
 //! look at the nodes themselves. Start with [`Failover`], then `recap`. `steps` says what
 //! determined each phase, and `words` has the other sentences. [`sentinel`] does the same for
@@ -45,12 +45,12 @@ use engine::redis::rules::Rules;
 use engine::trace::{FactId, FailoverKind, HostId, NodeId, Trace};
 use engine::world::plan::Plan;
 
-pub use crate::analysis::account::failovers::cluster::{Loser, LoserWhy, Mechanism};
-pub(crate) use crate::analysis::account::failovers::story::{failed_node, just_before, rules_at};
+pub use crate::account::failovers::cluster::{Loser, LoserWhy, Mechanism};
+pub use crate::account::failovers::story::{failed_node, just_before, rules_at};
 pub use anatomy::{Ballot, failovers};
-pub(crate) use anatomy::{ChainLink, analyse, views};
+pub use anatomy::{ChainLink, analyse, views};
 pub use formation::{forms_in_part, waits_for};
-pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
+pub use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 
 /// A failover in a cluster, with or without a winner.
 #[derive(Clone, Debug)]
@@ -97,7 +97,7 @@ impl ExplainedPhase {
 
     /// Returns the name that programs read. The first write counts from the moment in which the
     /// replica became a master, so it has the same key with sentinels as in a cluster.
-    pub(crate) fn key(&self, by_sentinels: bool) -> &'static str {
+    pub fn key(&self, by_sentinels: bool) -> &'static str {
         self.name.key(by_sentinels && self.name != Phase::FirstWrite)
     }
 }

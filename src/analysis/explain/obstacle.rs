@@ -8,7 +8,7 @@ use engine::base::Dur;
 
 /// What is known about a master that does not serve. A fact that is missing is unknown.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LostMaster {
+pub struct LostMaster {
     pub name: String,
     pub by_sentinels: bool,
     /// What keeps the voters from acting, however many they are.
@@ -23,7 +23,7 @@ pub(crate) struct LostMaster {
 
 /// The masters with slots, or the sentinels, that could take part in an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Votes {
+pub struct Votes {
     pub able: usize,
     pub needed: usize,
     pub all: usize,
@@ -33,7 +33,7 @@ pub(crate) struct Votes {
 
 /// A replica of the lost master.
 #[derive(Clone, Debug)]
-pub(crate) struct Heir {
+pub struct Heir {
     pub name: String,
     /// `None` if nothing is known against it.
     pub drawback: Option<Drawback>,
@@ -41,7 +41,7 @@ pub(crate) struct Heir {
 
 /// Why a replica does not take over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Drawback {
+pub enum Drawback {
     /// The deployment has no node at its address.
     Missing,
     Down,
@@ -62,7 +62,7 @@ pub(crate) enum Drawback {
 
 /// A reason why no replica takes over.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Obstacle {
+pub enum Obstacle {
     /// The master is not in a cluster, and no sentinel monitors it.
     Unwatched,
     /// No other node of the cluster is running, or no sentinel.

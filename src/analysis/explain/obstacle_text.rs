@@ -1,9 +1,9 @@
 //! The words for why nobody replaces a master. Each is a clause without a full stop.
 
 use super::obstacle::{Drawback, LostMaster, Obstacle, Votes};
-use crate::support::report::{abbreviated_names, sentence};
 use engine::base::{Dur, listed, tr};
 use engine::redis::rules::{Rules, Version};
+use support::{abbreviated_names, sentence};
 
 impl LostMaster {
     /// Describes each obstacle.

@@ -3,15 +3,15 @@
 use super::causes::shorten_command;
 use super::episodes::since_formed;
 use super::outage::names;
-use crate::analysis::account::operations::{
+use crate::account::operations::{
     Failure, Operation, OperationKind, Operations, Progress, ShutdownTimeout,
 };
-use crate::support::report::counted;
 use engine::base::tr;
 use engine::check::{Outcome, ledger::UndoneFlush};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::blocker::CommandBlocker;
+use support::counted;
 
 /// The number of sentences about commands that are not done, without and with `-v`.
 const MAX_SENTENCES: usize = 2;

@@ -4,21 +4,21 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::grounds::{Backdrop, Ground, grounds};
-pub(crate) use super::impact::{
+pub use super::impact::{
     describe_setback, outages_sentence, shifting_sentence, split_sentence, stalls_sentence,
     stuck_sentence, why_on_replica, why_stuck,
 };
-use crate::support::report::{abbreviated_names, counted};
 use engine::base::{Dur, tr};
 use engine::service::{Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
+use support::{abbreviated_names, counted};
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
 
 /// Says what caused an outage, where there is no room for the time of each cause.
-pub(crate) fn story(w: &World, outage: &Outage) -> String {
+pub fn story(w: &World, outage: &Outage) -> String {
     let mut all: Vec<(Ground, Dur)> = Vec::new();
     for new in grounds(w, outage) {
         let length = new.span.length();
@@ -75,7 +75,7 @@ fn describe_cuts(w: &World, outage: &Outage, masters: &BTreeSet<HostId>) -> Stri
 }
 
 /// Lists the first few of some hosts, and counts the rest.
-pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) -> String {
+pub fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) -> String {
     abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
 }
 
@@ -183,7 +183,7 @@ mod tests {
         for (node, at, length) in [(2, 1, 10), (3, 10, 11), (4, 20, 17), (1, 29, 6), (1, 36, 6)] {
             text += &format!("[[step]]\nat = '{at}s'\ndo.pause = 'n{node}'\nfor = '{length}s'\n");
         }
-        let scenario = crate::scenario::parse("t", &text, "".as_ref()).unwrap();
+        let scenario = scenario::parse("t", &text, "".as_ref()).unwrap();
         let w = scenario.run(1, Level::Headline).world;
         assert_eq!(
             super::story(&w, &Availability::of(&w).outages[0]),

@@ -1,9 +1,9 @@
 //! The phases of a failover as a table with bars.
 
 use super::recap::Recap;
-use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted};
 use engine::base::{Dur, tr};
 use engine::trace::phase::{Phase, PhaseTime};
+use support::{Cell, Column, Report, Table, Tone, bar, counted};
 
 /// The width of the longest bar, in columns.
 const BAR_WIDTH: usize = 20;
@@ -17,7 +17,7 @@ struct PhaseRow {
 
 impl Recap {
     /// Adds a table of the phases, with a bar and a few words for each.
-    pub(crate) fn add_phases(&self, report: &mut Report) {
+    pub fn add_phases(&self, report: &mut Report) {
         let rows = self.phase_rows();
         let longest = rows.iter().map(|row| row.length.0).max().unwrap_or(0);
         let left = || Column::left("");

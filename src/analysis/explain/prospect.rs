@@ -14,7 +14,7 @@ const MAX_EVENTS: u64 = 2_000_000;
 const OVERDUE_AFTER: u64 = 3;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Prospect {
+pub struct Prospect {
     pub master: HostId,
     pub readiness: Readiness,
     /// Why no replica would take over, as a clause.
@@ -25,7 +25,7 @@ pub(crate) struct Prospect {
 
 /// Finds the prospects of some masters in one world.
 #[derive(Clone, Debug)]
-pub(crate) struct ProspectSearch {
+pub struct ProspectSearch {
     world: World,
     availability: RunningAvailability,
     /// The drills that have not begun, the next one last: a master, and the replicas to pass over.

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::{ExplainedPhase, sentinel, steps};
-use crate::analysis::account::failovers::{Detection, FailoverRecord, Method, TracedRun};
-use crate::support::report::counted;
+use crate::account::failovers::{Detection, FailoverRecord, Method, TracedRun};
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::service::{Availability, MIN_OUTAGE, Reason, Refusal, Span};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::trace::text::headline_in;
 use engine::trace::{Fact, FactId};
 use engine::world::World;
+use support::counted;
 
 /// The wording of a [`FailoverRecord`], or of what real logs show of a failover. Whatever is
 /// unknown is left out of the sentences.
@@ -64,7 +64,7 @@ pub struct KeyMoment {
 }
 
 impl Recap {
-    pub(crate) fn of(record: &FailoverRecord, run: TracedRun<'_>) -> Recap {
+    pub fn of(record: &FailoverRecord, run: TracedRun<'_>) -> Recap {
         match &record.method {
             Method::Cluster(details) => steps::recap(run, record, details),
             Method::Sentinel => sentinel::recap(run, record),

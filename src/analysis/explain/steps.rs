@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::recap::Recap;
 use super::{rules_at, words};
-use crate::analysis::account::failovers::cluster::ClusterDetails;
-use crate::analysis::account::failovers::{
+use crate::account::failovers::cluster::ClusterDetails;
+use crate::account::failovers::{
     AttemptRecord, EventKind, FailoverRecord, FirstSuspicion, TracedRun,
 };
 use engine::base::tr;

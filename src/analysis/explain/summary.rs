@@ -22,20 +22,20 @@ use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, shifting_sentence, split_sentence, stuck_sentence};
 use super::recap::Recap;
 use super::{forms_in_part, lost_masters, waits_for};
-use crate::analysis::account::Account;
-use crate::analysis::account::failovers::story::stops_process;
-use crate::support::report::{Report, abbreviated_names, counted};
+use crate::account::Account;
+use crate::account::failovers::story::stops_process;
 use engine::base::{SimTime, tr};
 use engine::check::ledger::LossGroup;
 use engine::service::{Reason, Refusal, Service, Span};
 use engine::trace::HostId;
 use engine::world::World;
+use support::{Report, abbreviated_names, counted};
 
 /// The number of reasons why a deployment does not form, without `-v`.
 const MAX_CONDITIONS: usize = 3;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Summary {
+pub struct Summary {
     /// What the deployment is waiting for, if it did not form.
     pub unformed: Option<Vec<String>>,
     pub account: Account,
@@ -57,7 +57,7 @@ pub(crate) struct Summary {
 
 /// Masters that nobody has replaced, for the same reasons.
 #[derive(Clone, Debug)]
-pub(crate) struct Lost {
+pub struct Lost {
     pub masters: Vec<String>,
     /// When the first of them stopped or froze, if it did.
     pub since: Option<SimTime>,
@@ -68,7 +68,7 @@ pub(crate) struct Lost {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Restart {
+pub struct Restart {
     pub master: String,
     pub from: SimTime,
     pub to: SimTime,

@@ -108,7 +108,7 @@ impl SentinelKnowledge {
 
 /// Returns the number of votes that a sentinel needs to lead a failover. `known` includes the
 /// sentinel itself.
-pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
+pub fn votes_needed(known: usize, quorum: usize) -> usize {
     majority(known).max(quorum)
 }
 

@@ -1,10 +1,10 @@
 //! Sentences that explain facts and mechanisms.
 
 use super::{Loser, LoserWhy, Mechanism};
-use crate::support::report::abbreviated_names;
 use engine::base::{Dur, Lang, localized, tr};
 use engine::redis::rules::{Cluster, DelayMs, RankTie, Rules};
 use engine::trace::{Fact, HostId, Names, text::cannot_said};
+use support::abbreviated_names;
 
 /// Explains the Redis rule behind an event. Returns `None` if the event needs no explanation.
 pub fn why(fact: &Fact) -> Option<&'static str> {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::causes::{CauseSearch, Steps};
-use crate::analysis::explain::causes::are_one_step;
-use crate::analysis::explain::episodes::{Blame, Episode, Symptom, since_formed};
+use crate::explain::causes::are_one_step;
+use crate::explain::episodes::{Blame, Episode, Symptom, since_formed};
 use engine::base::Dur;
 use engine::check::recovery::RunLength;
 use engine::check::{Outcome, Script};
@@ -38,7 +38,7 @@ const QUERIES: [&str; 17] = [
 ];
 
 /// Blames each episode of a run. That needs reruns only if several steps could be its cause.
-pub(crate) fn blame(
+pub fn blame(
     outcome: &Outcome,
     script: &Script,
     length: RunLength,

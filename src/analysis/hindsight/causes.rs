@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Original;
-use crate::analysis::explain::causes::{Causes, Culprits, has_one_fault};
+use crate::explain::causes::{Causes, Culprits, has_one_fault};
 use engine::check::recovery::RunLength;
 use engine::check::{Cause, Outcome, Writes};
 use engine::rerun::gain::is_reduced;
@@ -35,7 +35,7 @@ impl Costs {
 }
 
 /// Returns the causes of the notable harms. `None` if the budget is too small.
-pub(crate) fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option<Causes> {
+pub fn causes(original: &Original<'_>, budget: &mut Budget<'_>) -> Option<Causes> {
     let w = &original.outcome.world;
     if has_one_fault(w) {
         let culprits = Culprits { faults: w.journal.entries.clone(), has_rivals: false };

@@ -3,7 +3,6 @@
 
 use std::fmt;
 
-use crate::scenario::vary::{Setting, same_places_by_rule};
 use engine::base::{Bilingual, Dur, text};
 use engine::params::{AppendFsync, Config, MonitorConf};
 use engine::redis::rules::{Rules, Version};
@@ -12,6 +11,7 @@ use engine::rerun::HarmKind::{
     self, Downtime, LostData, LostWrites, NoRecovery, OutOfSync, Slots, StuckClient,
 };
 use engine::world::plan::{NodeSpec, Plan};
+use scenario::{Setting, same_places_by_rule};
 
 /// Timeouts are tried this many times shorter and longer.
 const TIMEOUT_FACTOR: u64 = 3;
@@ -24,7 +24,7 @@ const HANDOVER_LEAD: Dur = Dur::secs(3);
 const GIGABYTE: u64 = 1 << 30;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Change {
+pub struct Change {
     pub settings: Vec<Setting>,
     /// The harm that it most likely reduces. This only decides what a small budget is spent on.
     pub aim: HarmKind,
@@ -72,7 +72,7 @@ fn setting(key: &str, value: impl ToString) -> Setting {
 }
 
 /// Returns the changes for a scenario with this text and plan.
-pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
+pub fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     let servers = Vec::from_iter(plan.nodes.iter().filter(|node| node.sentinel.is_none()));
     let Some(server) = servers.first() else { return Vec::new() };
     let conf = &server.conf;

@@ -16,18 +16,18 @@ pub(crate) mod words;
 
 use std::collections::BTreeMap;
 
-use crate::scenario::{Scenario, Source};
-pub(crate) use blame::blame;
-pub(crate) use causes::causes;
-pub(crate) use changes::{Change, changes};
+pub use blame::blame;
+pub use causes::causes;
+pub use changes::{Change, changes};
 use drawback::Drawback;
 use engine::check::Outcome;
 use engine::check::recovery::RunLength;
 use engine::rerun::{Budget, HarmKind, Rerun, run_all};
-pub(crate) use search::ChangeSearch;
+use scenario::{Scenario, Source};
+pub use search::ChangeSearch;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Hindsight {
+pub struct Hindsight {
     pub original: Rerun,
     /// In the order of the harms that they reduce, and otherwise in that of the catalogue.
     pub helps: Vec<Help>,
@@ -55,7 +55,7 @@ impl Hindsight {
 
 /// A change that reduces a harm, also with other seeds.
 #[derive(Clone, Debug)]
-pub(crate) struct Help {
+pub struct Help {
     pub change: Change,
     /// The changed run, with the same seed.
     pub run: Rerun,
@@ -76,7 +76,7 @@ impl Help {
 }
 
 /// The run that is being explained.
-pub(crate) struct Original<'a> {
+pub struct Original<'a> {
     /// With all settings applied to its text.
     pub source: &'a Source,
     pub scenario: &'a Scenario,
@@ -85,7 +85,7 @@ pub(crate) struct Original<'a> {
 }
 
 /// Tries the changes. `None` if the run had no notable harm.
-pub(crate) fn hindsight(
+pub fn hindsight(
     original: &Original<'_>,
     changes: Vec<Change>,
     budget: &mut Budget<'_>,

@@ -7,10 +7,10 @@ use super::drawback::{Occasion, PairedRuns};
 use super::vetting::Vetting;
 use super::words::{differ, figures, hidden_gap};
 use super::{Change, Help, Hindsight, Original};
-use crate::scenario::Directives;
 use engine::rerun::gain::{Differences, is_reduced};
 use engine::rerun::{Amount, Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
 use engine::world::plan::Plan;
+use scenario::Directives;
 
 /// Other seeds are tried in rounds of this size.
 const SEEDS_PER_ROUND: usize = 8;
@@ -38,7 +38,7 @@ struct Candidate {
 }
 
 /// A search in progress. It names the reruns that it needs, and its caller carries them out.
-pub(crate) struct ChangeSearch {
+pub struct ChangeSearch {
     repeat: Repeat,
     plan: Arc<Plan>,
     seed: u64,
@@ -78,8 +78,7 @@ impl ChangeSearch {
         for change in changes {
             if unscreened.len() == most {
                 untried.push(change);
-            } else if let Ok(scenario) =
-                crate::scenario::vary::vary(source, &change.settings, Directives::Known)
+            } else if let Ok(scenario) = scenario::vary(source, &change.settings, Directives::Known)
             {
                 unscreened.push((change, scenario.plan));
             }

@@ -5,14 +5,12 @@ use std::sync::Arc;
 
 use super::drawback::{Occasion, PairedRuns};
 use super::{Help, Original};
-use crate::scenario::faults::{FAULT, add_clients};
-use crate::scenario::vary::{Setting, vary};
-use crate::scenario::{Directives, Source};
 use engine::base::Dur;
 use engine::check::recovery::{RunLength, patience};
 use engine::rerun::drills::{NO_FAULT, PAUSE, StandardFault};
 use engine::rerun::{Budget, Harm, HarmKind, Repeat, RunRequest};
 use engine::world::plan::Plan;
+use scenario::{Directives, FAULT, Setting, Source, add_clients, vary};
 
 /// Each check begins with a few seeds. If a harm seems to grow, it goes on to all of them.
 const FEW_SEEDS: usize = 2;

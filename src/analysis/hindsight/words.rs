@@ -2,10 +2,10 @@
 
 use super::drawback::{Drawback, Occasion};
 use super::{Help, Hindsight};
-use crate::support::report::{counted, grouped};
 use engine::base::{Dur, tr};
 use engine::rerun::gain::is_reduced;
 use engine::rerun::{Amount, HarmKind, Rerun};
+use support::{counted, grouped};
 
 const NOTABLE_GAP_CHANGE: Dur = Dur::secs(2);
 
@@ -102,13 +102,13 @@ pub(crate) fn comparison(kind: HarmKind, original: &Rerun, changed: &Rerun) -> S
     }
 }
 
-pub(crate) fn gain_text(hindsight: &Hindsight, help: &Help) -> String {
+pub fn gain_text(hindsight: &Hindsight, help: &Help) -> String {
     comparison(help.gain, &hindsight.original, &help.run)
 }
 
 /// Returns a sentence for each harm that the change adds, the worst first. If it adds none, says in
 /// how many tests.
-pub(crate) fn drawback_sentences(hindsight: &Hindsight, help: &Help) -> Vec<String> {
+pub fn drawback_sentences(hindsight: &Hindsight, help: &Help) -> Vec<String> {
     if !help.drawbacks.is_empty() {
         return help.drawbacks.values().map(describe).collect();
     }
@@ -165,7 +165,7 @@ fn describe(&Drawback { kind, before, after, occasion }: &Drawback) -> String {
     tr!("Drawback {when}: {harm}.", "副作用：{when}，{harm}。")
 }
 
-pub(crate) fn amount_text(kind: HarmKind, amount: Amount) -> String {
+pub fn amount_text(kind: HarmKind, amount: Amount) -> String {
     let text = match kind {
         HarmKind::LostData | HarmKind::LostWrites | HarmKind::FailedRequests | HarmKind::Slots => {
             grouped(amount.value)

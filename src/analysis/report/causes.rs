@@ -1,12 +1,12 @@
 //! The table of lost writes, with their causes.
 
-use crate::analysis::explain::episodes;
-use crate::analysis::explain::losses::{ack_period, loss_events};
-use crate::analysis::explain::summary::Summary;
-use crate::support::report::{Cell, Column, Report, Table, Tone, grouped};
+use crate::explain::episodes;
+use crate::explain::losses::{ack_period, loss_events};
+use crate::explain::summary::Summary;
 use engine::base::tr;
 use engine::check::ledger::LossGroup;
 use engine::world::World;
+use support::{Cell, Column, Report, Table, Tone, grouped};
 
 /// The number of groups of lost writes that get a row without `-v`.
 const MAX_LOSSES: usize = 2;
@@ -48,7 +48,7 @@ pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     report.blank();
 }
 
-pub(crate) fn ack_node(w: &World, lost: &LossGroup) -> String {
+pub fn ack_node(w: &World, lost: &LossGroup) -> String {
     let known = lost.loss.acked_by.filter(|&node| w.hosts.get(node).is_some());
     let node = known.map_or("?", |node| w.names.host_name(node));
     if lost.is_of_commands { tr!("{node} (command)", "{node}（命令）") } else { node.into() }

@@ -11,4 +11,4 @@ pub(crate) mod run;
 /// The height to which the reports are shortened.
 const MAX_LINES: usize = 30;
 /// The events that reruns may take, unless `--budget` says otherwise. They take a few seconds.
-pub(crate) const DEFAULT_BUDGET: u64 = 10_000_000;
+pub const DEFAULT_BUDGET: u64 = 10_000_000;

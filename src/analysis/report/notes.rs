@@ -1,18 +1,16 @@
 //! What reports say about the scenario itself: its title, its versions and its unused settings.
 
-use crate::analysis::explain::causes::describe_misses;
-use crate::scenario::Scenario;
-use crate::scenario::versions::version_names;
-use crate::support::files::printable;
-use crate::support::report::{Report, counted};
+use crate::explain::causes::describe_misses;
 use engine::base::{Lang, tr};
 use engine::world::World;
+use scenario::{Scenario, version_names};
+use support::{Report, counted, printable};
 
 /// The number of notes in a report without `-v`.
 const MAX_NOTES: usize = 3;
 
 /// Returns the scenario's title with its versions and the seed.
-pub(crate) fn title(scenario: &Scenario, seed: u64) -> String {
+pub fn title(scenario: &Scenario, seed: u64) -> String {
     let title = scenario.title_in(Lang::current());
     tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
 }

@@ -3,16 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::analysis::explain::grounds::{Ground, grounds};
-use crate::analysis::explain::outage::{
-    self, describe_ground, stalls_sentence, why_on_replica, why_stuck,
-};
-use crate::analysis::explain::summary::Summary;
-use crate::slot::SLOTS;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::explain::grounds::{Ground, grounds};
+use crate::explain::outage::{self, describe_ground, stalls_sentence, why_on_replica, why_stuck};
+use crate::explain::summary::Summary;
 use engine::base::tr;
 use engine::service::{MIN_OUTAGE, Outage, Span};
 use engine::world::World;
+use slot::SLOTS;
+use support::{Cell, Column, Report, Table, Tone, counted, grouped};
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
 const MAX_ROWS: usize = 3;

@@ -1,25 +1,25 @@
 //! The verdict on the end of a run, which `run`, `explain` and `serve` all print.
 
 use super::final_state::{client_facts, is_syncing, server_facts};
-use crate::analysis::account::Account;
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::json::DiagnosisJson;
-use crate::analysis::advice::standing::Standing;
-use crate::analysis::explain::outage::names;
-use crate::analysis::explain::summary::{Lost, Summary};
-use crate::slot::SLOTS;
-use crate::support::report::{Report, Tone, abbreviated_names, counted};
+use crate::account::Account;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind};
+use crate::advice::directory::Directory;
+use crate::advice::json::DiagnosisJson;
+use crate::advice::standing::Standing;
+use crate::explain::outage::names;
+use crate::explain::summary::{Lost, Summary};
 use engine::base::tr;
 use engine::check::{Book, Outcome};
 use engine::service::syncs::{SyncCause, Syncs};
 use engine::trace::HostId;
 use engine::world::World;
+use slot::SLOTS;
+use support::{Report, Tone, abbreviated_names, counted};
 
 /// The number of outages whose causes a report lists without `-v`.
 const MAX_OUTAGES: usize = 2;
 
-pub(crate) struct Ending<'a> {
+pub struct Ending<'a> {
     world: &'a World,
     /// `None` if the writes are not counted.
     book: Option<&'a Book>,

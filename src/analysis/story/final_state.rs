@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::machines::nodes_of_links;
-use crate::analysis::explain::outage::names;
-use crate::analysis::explain::summary::Lost;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind};
+use crate::advice::directory::Directory;
+use crate::advice::machines::nodes_of_links;
+use crate::explain::outage::names;
+use crate::explain::summary::Lost;
 use engine::base::{Dur, tr};
 use engine::check::recovery::struggling_clients;
 use engine::redis::repl::LinkState;

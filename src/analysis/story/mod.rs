@@ -7,14 +7,14 @@ mod routines;
 
 use std::collections::BTreeSet;
 
-use crate::analysis::explain::recap::{KeyMoment, Recap};
-use crate::analysis::explain::summary::Summary;
-use crate::support::report::{Cell, Column, Table, Tone, counted};
+use crate::explain::recap::{KeyMoment, Recap};
+use crate::explain::summary::Summary;
 use engine::base::{Lang, SimTime, tr};
 use engine::trace::Fact;
 use engine::world::World;
 use operations::{Operation, operations};
 use routines::{routine_of, start_of_routine};
+use support::{Cell, Column, Table, Tone, counted};
 
 /// The order in which moments get a place in a story that is too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

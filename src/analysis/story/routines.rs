@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::operations::Operation;
-use crate::analysis::explain::recap::KeyMoment;
-use crate::support::report::grouped;
+use crate::explain::recap::KeyMoment;
 use engine::base::{SimTime, tr};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::Entry;
 use engine::world::plan::Action;
 use engine::world::routine::Routine;
+use support::grouped;
 
 /// Returns the index of the rolling restart or repeated step that an operation is part of.
 pub(super) fn routine_of(w: &World, operation: &Operation) -> Option<usize> {

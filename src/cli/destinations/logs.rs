@@ -9,8 +9,8 @@ use std::path::{Component, Path, PathBuf};
 use crc::{CRC_64_XZ, Crc};
 
 use super::kind::start_of;
-use crate::support::files::{replace_file, write_error};
 use engine::base::Error;
+use support::{replace_file, write_error};
 
 const LIST: &str = ".slotscope-logs";
 const CHECKSUM: Crc<u64> = Crc::<u64>::new(&CRC_64_XZ);

@@ -11,11 +11,11 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use crate::support::files::{ensure_writable, write_error};
 use engine::base::{Error, error, text};
 pub(super) use kind::FileKind;
 use logs::EarlierLogs;
 pub(super) use logs::{Log, add_logs, log_name, replace_logs};
+use support::{ensure_writable, write_error};
 
 /// The number of symbolic links that are followed in one path, as on Linux.
 const MAX_LINKS: usize = 40;

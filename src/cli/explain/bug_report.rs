@@ -8,12 +8,10 @@ use super::ExplainArgs;
 use crate::cli::exit::Exit;
 use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::{output, servers};
-use crate::scenario::Scenario;
-use crate::support::report::Tone;
-use crate::verify::hunt;
-use crate::verify::hunt::defect_folder;
-use crate::verify::hunt::report::ClientImpact;
 use engine::base::{Error, Lang, error, text, tr};
+use scenario::Scenario;
+use support::Tone;
+use verify::{ClientImpact, defect_folder};
 
 /// Writes a bug report folder for the defect that the scenario exposes.
 pub(super) fn write(
@@ -22,7 +20,7 @@ pub(super) fn write(
     dir: &Path,
 ) -> Result<ExitCode, Error> {
     let witnesses = servers::witnesses(scenario, &args.verify, args.trials)?;
-    let outcome = hunt::run(scenario);
+    let outcome = verify::run_hunt(scenario);
     let broken: Vec<_> =
         outcome.invariants.iter().filter(|f| f.is_violated()).map(|f| f.invariant).collect();
     if broken.is_empty() && !(outcome.ok() && ClientImpact::minimum(scenario, &outcome).lost > 0) {

@@ -1,20 +1,18 @@
 //! Decides which further runs the output of `explain` needs, and runs them.
 
 use super::ExplainArgs;
-use crate::analysis::advice::{Case, advise};
-use crate::analysis::hindsight::{self, Change, Original, causes, hindsight};
-use crate::analysis::report::explain::{Investigation, plan::Rehearsed, reruns::Reruns};
-use crate::analysis::story::ending::Ending;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::scenario::{Directives, Scenario, Source};
-use crate::support::job::Job;
+use crate::cli::progress::new_job;
+use analysis::plan::Rehearsed;
+use analysis::{Case, Change, Ending, Investigation, Original, Reruns, advise, causes, hindsight};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, tr};
 use engine::check::Outcome;
 use engine::rerun::Budget;
 use engine::rerun::readiness::{Victim, readiness};
 use engine::world::World;
+use scenario::{Directives, Scenario, Source};
 
 pub(super) fn investigate(
     args: &ExplainArgs,
@@ -47,7 +45,7 @@ fn run_reruns(
     victims: Vec<Victim>,
     events: u64,
 ) -> Option<Reruns> {
-    let job = Job::new(0, &tr!("reruns", "次重跑"));
+    let job = new_job(0, &tr!("reruns", "次重跑"));
     let mut budget = Budget::new(events, &job);
     let causes = causes(original, &mut budget);
     let hindsight = hindsight(original, changes, &mut budget);
@@ -60,7 +58,7 @@ fn run_reruns(
 /// Returns `None` after Ctrl-C.
 fn rehearse(outcome: &Outcome) -> Option<Rehearsed> {
     let case = Case::of_run(&outcome.world, &outcome.book);
-    let job = Job::new(0, &tr!("simulations", "次演练"));
+    let job = new_job(0, &tr!("simulations", "次演练"));
     let advice = advise(std::slice::from_ref(&case), &job);
     job.bar.finish_and_clear();
     Some(Rehearsed { case, advice: advice? })
@@ -82,7 +80,7 @@ impl ExplainArgs {
     ) -> Result<Option<Reruns>, Error> {
         let length = self.overrides.run_length(&source);
         let source = self.overrides.apply(source, Directives::Known)?;
-        let mut changes = hindsight::changes(&source.text, &scenario.plan);
+        let mut changes = analysis::changes(&source.text, &scenario.plan);
         if self.overrides.version.is_some() {
             // That option would override the setting that repeats such a change.
             changes.retain(|change| change.settings.iter().all(|it| it.key != "version"));

@@ -19,18 +19,14 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
 use super::servers::{self, ServerOptions};
-use crate::analysis::advice::saved;
-use crate::analysis::report::DEFAULT_BUDGET;
-use crate::analysis::report::explain::plan::{self, Rehearsed};
-use crate::analysis::report::explain::{ExplainedRun, Investigation, report};
-use crate::analysis::story::ending::Ending;
-use crate::scenario::{self, Scenario, Source};
-use crate::support::files::replace_file;
-use crate::support::report::Report;
-use crate::verify::hunt::defect_folder;
+use analysis::plan::{self, Rehearsed};
+use analysis::{DEFAULT_BUDGET, Ending, ExplainedRun, Investigation, explanation, saved};
 use engine::base::{Error, Lang, error, tr};
 use investigation::investigate;
 use json::ExplanationJson;
+use scenario::{Scenario, Source};
+use support::{Report, replace_file};
+use verify::defect_folder;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -141,7 +137,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     };
     let mut story = Report::default();
     if matches!(args.format, Format::Text) {
-        story = report::story(&run, &summary);
+        story = explanation::story(&run, &summary);
         output::show(&story)?;
     }
     let mut found = Investigation::default();
@@ -156,7 +152,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let saved = save_to.map(|path| save_plan(path, &scenario, found.rehearsed.as_ref()));
     match args.format {
         Format::Text => {
-            let mut report = report::with_findings(&run, &summary, &found, &story);
+            let mut report = explanation::with_findings(&run, &summary, &found, &story);
             if let (Some(path), Some(Ok(()))) = (save_to, &saved) {
                 plan::add_saved(&mut report, path);
             }

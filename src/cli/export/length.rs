@@ -1,10 +1,10 @@
 //! Limits on runs exported as a page, a picture or a recording. The limits are checked before the
 //! run starts.
 
-use crate::support::report::grouped;
 use engine::base::{Dur, Error, text};
 use engine::redis::tools::clients::{ClientSpec, workload::Load};
 use engine::world::plan::Plan;
+use support::grouped;
 
 /// Maximum length of a run in a page, a picture or a recording.
 pub const MAX_TIME: Dur = Dur::secs(7 * 86_400);

@@ -14,17 +14,14 @@ use super::output;
 use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
 use super::sweep::{SweepOption, SweptPair};
-use crate::learn::web::{Session, page};
-use crate::scenario::vary::effect::Servers;
-use crate::scenario::{self, Directives, Scenario, Secrets, Source, lesson::Lang};
-use crate::support::files::{path_error, replace_file, shell_quote};
-use crate::support::platform::files::set_mode;
-use crate::support::report::{Report, Tone, counted};
-use crate::verify::servers::files::{SCRIPT, conf_name, homes, script, starts_once};
-use crate::verify::servers::login::Login;
-use crate::verify::servers::loopback::{left_out, own_ports, placed};
-use crate::verify::servers::processes::write_home;
 use engine::base::{Error, error, text, tr};
+use learn::{PageSession as Session, page};
+use scenario::effect::Servers;
+use scenario::{Directives, Lang, Scenario, Secrets, Source};
+use support::{Report, Tone, counted, path_error, replace_file, set_mode, shell_quote};
+use verify::{
+    Login, SCRIPT, conf_name, homes, left_out, own_ports, placed, script, starts_once, write_home,
+};
 
 pub mod length;
 pub mod picture;
@@ -198,8 +195,7 @@ fn earlier_end_hint() -> String {
 
 /// Returns whether the scenario can run in a browser, where only built-in files are available.
 fn runs_in_browser(source: &Source) -> bool {
-    scenario::library::has(&source.shown)
-        || scenario::named(source).is_ok_and(|files| files.is_empty())
+    library::has(&source.shown) || scenario::named(source).is_ok_and(|files| files.is_empty())
 }
 
 fn write_site(

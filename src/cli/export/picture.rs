@@ -12,18 +12,10 @@ use crate::cli::output;
 use crate::cli::receipt::{Receipt, write_output};
 use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys, settled_player};
 use crate::cli::sweep::SweptPair;
-use crate::learn::tui::cast::{self, Recording, settle};
-use crate::learn::tui::home::Offers;
-use crate::learn::tui::library::Library;
-use crate::learn::tui::picture::Animation;
-use crate::learn::tui::session::Catalog;
-use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::learn::tui::{Model, picture, text};
-use crate::scenario::Scenario;
-use crate::scenario::lesson::{Lang, former_panels, main_figure::MainFigure};
-use crate::support::files;
-use crate::support::report::grouped;
 use engine::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
+use learn::{Animation, Catalog, Depth, Library, Model, Offers, Palette, Recording, Theme, settle};
+use scenario::{Lang, MainFigure, Scenario, former_panels};
+use support::grouped;
 
 /// The number of names that the error about an unknown node lists.
 const MAX_LISTED_NODES: usize = 12;
@@ -161,7 +153,7 @@ impl PictureArgs {
         let mut model = new_player()?;
         self.prepare(&mut model)?;
         if let Some(out) = &self.svg {
-            write_output(out, &lang.scope(|| picture::picture(&model)))?;
+            write_output(out, &lang.scope(|| learn::picture(&model)))?;
             receipt.add_file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
         }
         if let Some(out) = &self.cast {
@@ -264,7 +256,7 @@ impl PictureArgs {
         let per_second = Dur((self.speed * 1e6) as u64);
         let recording = Recording { from: model.now(), to, per_second, frames: self.frames };
         let frames = recording.pictures();
-        let most = cast::MAX_FRAMES;
+        let most = learn::MAX_FRAMES;
         if frames > most {
             return Err(error!(
                 "the recording would have {} frames, but the limit is {}",
@@ -279,11 +271,11 @@ impl PictureArgs {
         }
         let lang = model.lang;
         if out == Path::new("-") {
-            return output::print(|out| lang.scope(|| cast::record(model, recording, out)));
+            return output::print(|out| lang.scope(|| learn::record(model, recording, out)));
         }
         // Otherwise Ctrl-C would end the process, and leave the unfinished file behind.
         crate::cli::interrupt::stop_on_ctrl_c();
-        files::replace_with(out, |out| lang.scope(|| cast::record(model, recording, out)))
+        support::replace_with(out, |out| lang.scope(|| learn::record(model, recording, out)))
     }
 
     /// Seeks the player to the requested time and sets up the requested view.
@@ -342,7 +334,7 @@ impl PictureArgs {
 
 /// Parses the time of an option, in µs. It may be negative.
 fn parse_offset(option: &str, time: &str) -> Result<i64, Error> {
-    text::parse_time(time).map_err(|e| e.at(option))
+    learn::parse_time(time).map_err(|e| e.at(option))
 }
 
 fn find_figure(model: &Model, view: &str) -> Result<MainFigure, Error> {

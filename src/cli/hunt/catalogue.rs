@@ -1,9 +1,9 @@
 //! `slotscope hunt --checks`.
 
-use crate::support::report::{Column, Report, Table, Tone};
-use crate::verify::hunt::swarm::FAULTS;
 use engine::base::{Lang, tr};
 use engine::check::invariant::{INVARIANTS, Kind};
+use support::{Column, Report, Table, Tone};
+use verify::FAULTS;
 
 /// Lists the invariants, the rare events and the kinds of faults.
 pub(super) fn describe(report: &mut Report) {

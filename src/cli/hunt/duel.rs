@@ -1,19 +1,20 @@
 //! `slotscope hunt --versions A,B` and `--server OLD --server NEW`.
 
-use crate::support::job::Job;
 use std::process::ExitCode;
 use std::time::Instant;
 
 use super::HuntArgs;
 use super::duel_report::DuelSummary;
 use crate::cli::output;
-use crate::scenario::Scenario;
-use crate::verify::hunt::duel::{
+use crate::cli::progress::new_job;
+use engine::base::halt::unless_interrupted;
+use engine::base::{Error, Lang, error, text, tr};
+use scenario::Scenario;
+use support::Job;
+use verify::{
     Both, Case, Description, Difference, Duel, ROUNDS, Referee, SeedPlan, Side, Which, aimed_cases,
     count_ways,
 };
-use engine::base::halt::unless_interrupted;
-use engine::base::{Error, Lang, error, text, tr};
 
 /// A comparison of real programs ends once the new one is worse in this many ways.
 const ENOUGH_REGRESSIONS: usize = 2;
@@ -37,7 +38,7 @@ pub(super) fn run(
     let aimed_pairs = aimed.len() as u64 * ROUNDS;
     let pairs = aimed_pairs + args.planned_seeds().unwrap_or(0);
     let progress = DuelProgress {
-        job: Job::new(pairs, &tr!("pairs of runs", "对运行")),
+        job: new_job(pairs, &tr!("pairs of runs", "对运行")),
         end,
         description: &description,
         lang: Lang::current(),

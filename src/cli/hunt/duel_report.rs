@@ -8,12 +8,11 @@ use super::reduced::add_steps;
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
-use crate::scenario::Scenario;
-use crate::support::files::shell_quote;
-use crate::support::report::{Report, Tone, counted};
-use crate::verify::hunt::duel::{Both, Description, Difference, Duel, Origin, Which};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, tr};
+use scenario::Scenario;
+use support::{Report, Tone, counted, shell_quote};
+use verify::{Both, Description, Difference, Duel, Origin, Which};
 
 /// The result of a comparison.
 pub(super) struct DuelSummary<'a> {

@@ -23,18 +23,13 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::format_progress;
 use super::servers::{ServerOptions, describe_server_as};
-use crate::scenario::vary::effect::{self, Servers};
-use crate::scenario::{self, Scenario};
-use crate::support::files::{load_text, lookalike};
-use crate::support::parallel::set_threads;
-use crate::support::report::{counted, grouped};
-use crate::verify::hunt::duel::{Both, RUNS, Side};
-use crate::verify::hunt::search::SearchOptions;
-use crate::verify::hunt::target::HuntTarget;
-use crate::verify::hunt::{Known, store};
 use engine::base::{Dur, Error, error, text, tr};
 use engine::check::invariant::violable;
 use engine::redis::rules::Version;
+use scenario::Scenario;
+use scenario::effect::{self, Servers};
+use support::{counted, grouped, load_text, lookalike, set_threads};
+use verify::{Both, HuntTarget, Known, RUNS, SearchOptions, Side};
 
 /// The deployments of a comparison that names none.
 const USUAL_BASES: [&str; 2] = ["@/hunt/cluster.toml", "@/hunt/sentinel.toml"];
@@ -318,7 +313,7 @@ impl HuntArgs {
     }
 
     fn check_destinations(&self) -> Result<(), Error> {
-        let journals = [store::JOURNAL, RUNS].map(|name| (name, FileKind::Runs));
+        let journals = [verify::JOURNAL, RUNS].map(|name| (name, FileKind::Runs));
         Destinations::default()
             .file("--save", FileKind::UsersWork, self.save.as_deref())
             .folder_with("--report", self.report.as_deref(), journals)

@@ -1,20 +1,17 @@
 //! `slotscope hunt --plant`: measures which changes of the model's rules the checks notice.
 
-use crate::support::job::Job;
-use crate::verify::hunt::planted_trials::{HuntResult, PlantedTrial, Planting, short_name};
 use std::process::ExitCode;
 
 use super::{HuntArgs, duel};
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use crate::cli::progress::format_progress;
-use crate::scenario::Scenario;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
-use crate::verify::hunt::duel::{Difference, Which};
-use crate::verify::preload;
+use crate::cli::progress::{format_progress, new_job};
 use engine::base::{Error, error, tr};
 use engine::params::{did_you_mean, nearest};
 use engine::redis::rules::{Rule, all, rule};
+use scenario::Scenario;
+use support::{Cell, Column, Report, Table, Tone, counted};
+use verify::{Difference, HuntResult, PlantedTrial, Planting, Which, short_name};
 
 pub(super) fn run(
     args: &HuntArgs,
@@ -24,8 +21,8 @@ pub(super) fn run(
     duel::refuse_search_options(args)?;
     let rules = rules_named(names)?;
     let aimed = duel::aimed(args)?;
-    let job = Job::new(rules.len() as u64, &tr!("rules", "条规则"));
-    let program = args.verify.first().map(|path| preload::find(path)).transpose()?;
+    let job = new_job(rules.len() as u64, &tr!("rules", "条规则"));
+    let program = args.verify.first().map(|path| verify::find_executable(path)).transpose()?;
     let planting = Planting {
         bases,
         aimed: &aimed,

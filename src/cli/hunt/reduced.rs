@@ -1,13 +1,13 @@
 //! The part of a search's report that shows a reduced run and its steps.
 
 use super::summary::{CauseRow, add_omitted_count, invariant_names, listed_entries};
-use crate::lab::steps::{step_in_words, with_routine};
-use crate::scenario::Scenario;
-use crate::support::report::{Column, Report, Table, counted};
-use crate::verify::hunt::results::Way;
 use engine::base::tr;
 use engine::check::{Invariant, InvariantResult};
 use engine::world::plan::Plan;
+use lab::{step_in_words, with_routine};
+use scenario::Scenario;
+use support::{Column, Report, Table, counted};
+use verify::Way;
 
 /// A run that violates invariants, before and after it was reduced.
 pub(super) struct Reduced {

@@ -15,18 +15,14 @@ use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::output;
 use crate::cli::progress::progress_bar;
 use crate::cli::servers::witnesses;
-use crate::scenario::{self, Scenario, Source};
-use crate::support::files::replace_file;
-use crate::support::report::counted;
-use crate::verify::hunt::defect_folder::{self, Witnesses};
-use crate::verify::hunt::results::Written;
-use crate::verify::hunt::target::HuntTarget;
 
-use crate::verify::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
-use crate::verify::hunt::shrink::shrink;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::check::Invariant;
+use scenario::{Scenario, Source};
+use support::{counted, replace_file};
+use verify::defect_folder::{self, Witnesses};
+use verify::{Driver, HuntTarget, Search, SearchOptions, Written, prepare_for_saving, shrink};
 
 pub(super) fn run(
     args: &HuntArgs,
@@ -160,8 +156,8 @@ fn conclude(
 fn reduce(original: Scenario, broken: Vec<&'static Invariant>, stop: &AtomicBool) -> Reduced {
     let shrunk = unless_interrupted(|| shrink_with_progress(&original, &broken, stop));
     let (reduced_scenario, runs) = shrunk.unwrap_or_else(|| (original.clone(), 0));
-    let findings = unless_interrupted(|| crate::verify::hunt::run(&reduced_scenario).invariants)
-        .unwrap_or_default();
+    let findings =
+        unless_interrupted(|| verify::run_hunt(&reduced_scenario).invariants).unwrap_or_default();
     Reduced { original, reduced_scenario, broken, runs, findings }
 }
 

@@ -6,18 +6,14 @@ use std::path::Path;
 
 use super::HuntArgs;
 use super::reduced::Reduced;
-use crate::scenario::Scenario;
-use crate::support::files::shell_quote;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
-use crate::verify::hunt::WINDOW;
-use crate::verify::hunt::results::{RootCause, SearchResults, Way};
-use crate::verify::hunt::search::{Hit, Search};
-use crate::verify::hunt::upstream::Precedent;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Lang, listed, tr};
 use engine::check::Invariant;
 use engine::check::invariant::Kind;
 use engine::world::plan::Plan;
+use scenario::Scenario;
+use support::{Cell, Column, Report, Table, Tone, counted, grouped, shell_quote};
+use verify::{Hit, Precedent, RootCause, Search, SearchResults, WINDOW, Way};
 
 /// The number of invariants, steps or reports that are listed without `-v`.
 const LISTED: usize = 4;

@@ -2,13 +2,11 @@
 
 use super::layout::{Room, format_span, format_timestamp};
 use super::verdict::format_quote;
-use crate::operate::ingest::Analysis;
-use crate::operate::ingest::incident::{FailoverOption, Incident, count_outages};
-use crate::operate::ingest::outage::{Sign, time_of_day};
-use crate::operate::ingest::periods::{Lapse, Period};
-use crate::support::files::shell_quote;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::{Dur, listed, tr};
+use operate::{
+    Analysis, FailoverOption, Incident, Lapse, Period, Sign, count_outages, time_of_day,
+};
+use support::{Cell, Column, Report, Table, Tone, counted, shell_quote};
 
 /// Without `-v`, the maximum number of incidents to list.
 const MAX_INCIDENTS: usize = 4;

@@ -7,11 +7,11 @@ use super::layout::format_timestamp;
 use super::verdict::problem_text;
 use super::warnings::log_names;
 use crate::cli::json::ms;
-use crate::operate::ingest::incident::{FailoverOption, Incident};
-use crate::operate::ingest::periods::{Lapse, Period, PeriodEnd};
-use crate::operate::ingest::verdict::{LogProblem, Quote};
-use crate::operate::ingest::{Analysis, outage::Sign, warnings::LogWarning};
 use engine::trace::phase::PhaseTime;
+use operate::{
+    Analysis, FailoverOption, Incident, Lapse, LogProblem, LogWarning, Period, PeriodEnd, Quote,
+    Sign,
+};
 
 #[derive(Serialize)]
 pub(super) struct AnalysisJson<'a> {

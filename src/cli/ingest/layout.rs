@@ -1,10 +1,10 @@
 //! The spacing and the formats of times that all parts of the report share.
 
-use crate::operate::ingest::outage::time_of_day;
-use crate::support::report::Report;
 use engine::base::tr;
 use engine::trace::log::Date;
 use engine::trace::read::is_without_year;
+use operate::time_of_day;
+use support::Report;
 
 /// Whether the report has to leave out details to fit a screen.
 #[derive(Clone, Copy, PartialEq, Eq)]

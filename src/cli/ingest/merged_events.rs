@@ -2,12 +2,11 @@
 
 use super::layout::format_date;
 use crate::cli::output;
-use crate::operate::ingest::Ingested;
-use crate::operate::ingest::outage::time_of_day;
-use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, Error, Lang, tr};
 use engine::trace::Event;
 use engine::trace::text::{Topic, headline_in};
+use operate::{Ingested, time_of_day};
+use support::{Cell, Column, Report, Table, Tone};
 
 /// The timeline is laid out in parts of this many rows, because it can have millions.
 const TIMELINE_ROWS: usize = 10_000;

@@ -9,10 +9,10 @@ use super::exit::finish;
 use super::input::join_errors;
 use super::options::{Format, parse_milliseconds};
 use super::output;
-use crate::operate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
-use crate::support::files::{Output, path_error, replace_with};
 use engine::base::{Error, Lang, error, tr};
 use engine::trace::read::clock;
+use operate::{ALWAYS, Blow, Fault, Known, LogFile};
+use support::{Output, path_error, replace_with};
 
 mod incidents;
 mod json;
@@ -129,7 +129,7 @@ fn try_run(args: &IngestArgs) -> Result<(), Error> {
         ..Known::default()
     };
     let within = args.from.unwrap_or(*ALWAYS.start())..=args.to.unwrap_or(*ALWAYS.end());
-    let merged = ingest::merge(&logs, &known, &within).map_err(join_errors)?;
+    let merged = operate::merge(&logs, &known, &within).map_err(join_errors)?;
     let analysis = args.format.lang().scope(|| merged.analyse(&known));
     if let Some(path) = &args.trace {
         let all = &analysis.all;
@@ -177,7 +177,7 @@ fn find_log_files(path: &Path) -> Result<Vec<PathBuf>, Error> {
     }
     let shown = path.display();
     let is_log = |file: &PathBuf| {
-        !file.is_dir() && file.file_name().is_some_and(|n| ingest::is_log(&n.to_string_lossy()))
+        !file.is_dir() && file.file_name().is_some_and(|n| operate::is_log(&n.to_string_lossy()))
     };
     let here = sorted_entries(path)?;
     let mut logs: Vec<PathBuf> = here.iter().filter(|file| is_log(file)).cloned().collect();

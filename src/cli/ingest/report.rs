@@ -4,15 +4,11 @@ use super::incidents::{add_incident, add_several, summary};
 use super::layout::{Room, format_span};
 use super::{IngestArgs, merged_events, verdict, warnings};
 use crate::cli::output;
-use crate::operate::ingest::incident::{Incident, unresolved};
-use crate::operate::ingest::outage::Sign;
-use crate::operate::ingest::verdict::Harm;
-use crate::operate::ingest::warnings::LogWarning;
-use crate::operate::ingest::{Analysis, Fault};
-use crate::support::report::{Report, Tone, counted};
 use engine::base::{Error, tr};
 use engine::trace::log::Date;
 use engine::trace::read::is_without_year;
+use operate::{Analysis, Fault, Harm, Incident, LogWarning, Sign, unresolved};
+use support::{Report, Tone, counted};
 
 pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), Error> {
     let mut report = overview(args, analysis, Room::Enough);

@@ -1,13 +1,10 @@
 //! The part of `ingest`'s report that says how the logs end.
 
 use super::layout::{Room, format_timestamp};
-use crate::operate::ingest::Analysis;
-use crate::operate::ingest::incident::unresolved;
-use crate::operate::ingest::outage::time_of_day;
-use crate::operate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
-use crate::support::report::{Report, Tone, counted};
 use engine::base::tr;
 use engine::trace::read::is_id;
+use operate::{Analysis, Harm, LogProblem, LogVerdict, Quote, time_of_day, unresolved};
+use support::{Report, Tone, counted};
 
 /// Without `-v`, the maximum number of problems.
 const MAX_PROBLEMS: usize = 2;

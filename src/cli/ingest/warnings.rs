@@ -4,10 +4,9 @@ use std::cmp::Reverse;
 
 use super::layout::Room;
 use super::verdict::{format_quote, max_shown};
-use crate::operate::ingest::Analysis;
-use crate::operate::ingest::warnings::LogWarning;
-use crate::support::report::{Report, counted};
 use engine::base::{Dur, listed, tr};
+use operate::{Analysis, LogWarning};
+use support::{Report, counted};
 
 /// Without `-v`, the maximum number of kinds of warnings.
 const MAX_WARNINGS: usize = 4;

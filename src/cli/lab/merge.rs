@@ -6,12 +6,9 @@ use std::process::ExitCode;
 
 use super::outputs::{Finished, MixedWarning, Outputs};
 use crate::cli::output;
-use crate::lab::experiment::{Grid, Shard};
-use crate::lab::metric::{self, Metric};
-use crate::lab::remaining::Progress;
-use crate::lab::report::rows::TrialRow;
-use crate::lab::store;
 use engine::base::{Error, Lang, error, text, tr};
+use lab::rows::TrialRow;
+use lab::{Grid, Metric, Progress, Shard};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -29,7 +26,7 @@ pub struct MergeArgs {
 }
 
 pub(super) fn run(args: &MergeArgs) -> Result<ExitCode, Error> {
-    let merged = store::merge(&args.dirs)?;
+    let merged = lab::merge(&args.dirs)?;
     args.outputs.destinations(None).check()?;
     for note in &merged.notes {
         output::note(note);
@@ -47,7 +44,7 @@ pub(super) fn run(args: &MergeArgs) -> Result<ExitCode, Error> {
     let progress = Progress::of(&grid, &rows, Shard::WHOLE);
     let metrics = stored_metrics(&args.outputs.metric, &rows)?;
     let mixed_warning = merged.mixed_dir.map(|dir| {
-        let note = || store::mixed_note(&dir);
+        let note = || lab::mixed_note(&dir);
         MixedWarning { in_english: Lang::En.scope(note), localized: note() }
     });
     let finished = Finished {
@@ -87,7 +84,7 @@ fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<Metric>, Er
     for name in names {
         let metric = Metric::from_option(name, has_sentinels);
         if !known.contains(&metric) && !metric.is_derived() {
-            return Err(metric::unknown_metric_error(&metric, known));
+            return Err(lab::unknown_metric_error(&metric, known));
         }
         metrics.push(metric);
     }

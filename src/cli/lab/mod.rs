@@ -10,14 +10,10 @@ use super::exit::finish;
 use super::progress::Threads;
 use super::recording::Replay;
 use super::servers::describe_server_as;
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::report::chart::Chart;
-use crate::lab::report::origin::Origin;
-use crate::lab::{releases, store};
-use crate::scenario::{self, Scenario, Secrets, Source};
-use crate::support::files;
-use crate::support::report::Report;
 use engine::base::{Error, error, text, tr};
+use lab::{Chart, Origin, Sample, Value};
+use scenario::{Scenario, Secrets, Source};
+use support::Report;
 
 pub mod budget;
 mod experiment;
@@ -98,7 +94,7 @@ impl LabArgs {
     fn stored_experiment(&self) -> Option<&Path> {
         let may_be_stored =
             |file: &&PathBuf| self.only_repeats() || scenario::built_in_named(file).is_none();
-        self.files.iter().filter(may_be_stored).find_map(|file| store::folder_at(file))
+        self.files.iter().filter(may_be_stored).find_map(|file| lab::folder_at(file))
     }
 
     /// Returns whether there is one argument, and no option that changes or stores the trials.
@@ -171,14 +167,14 @@ fn write_chart(
     chart: impl FnOnce() -> Chart,
 ) -> Result<(), Error> {
     let Some(path) = path else { return Ok(()) };
-    files::replace_file(path, chart().svg_with_footer(&origin.with_command()).as_bytes())?;
+    support::replace_file(path, chart().svg_with_footer(&origin.with_command()).as_bytes())?;
     report.aside(wrote_message(path));
     Ok(())
 }
 
 /// Prints a note for each of the scenario's versions whose rules are unknown or unconfirmed.
 fn note_versions(scenario: &Scenario) {
-    for note in releases::in_plan(&scenario.plan).into_iter().filter_map(|it| it.caveat()) {
+    for note in lab::releases_in_plan(&scenario.plan).into_iter().filter_map(|it| it.caveat()) {
         super::output::note(note);
     }
 }

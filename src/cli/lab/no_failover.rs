@@ -1,9 +1,8 @@
 //! The error for an experiment that has no failover to measure.
 
-use crate::analysis::explain::outage::story;
-use crate::analysis::explain::summary::Summary;
-use crate::scenario::Scenario;
+use analysis::{Summary, story};
 use engine::base::{Error, error, text, tr};
+use scenario::Scenario;
 
 /// Explains why no replica took over in any run: the deployment did not form, no master was lost,
 /// or a failover was impossible.

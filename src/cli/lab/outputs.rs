@@ -1,8 +1,5 @@
 //! The reports of an experiment: on the terminal, for programs, and in files.
 
-use crate::lab::report::gate;
-use crate::lab::report::no_effect;
-use crate::support::gate::Gate;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -11,16 +8,15 @@ use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::exit::Exit;
 use crate::cli::options::LabFormat;
 use crate::cli::output;
-use crate::lab::experiment::Grid;
-use crate::lab::metric::Metric;
-use crate::lab::provenance::{Provenance, shared_clusters};
-use crate::lab::remaining::RESAMPLES;
-use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_notes};
-use crate::lab::report::rows::{self, TrialRow};
-use crate::lab::report::verdict::{self, Failures};
-use crate::lab::report::{course::Course, csv, html, json, plots, study::Study, terminal, tidy};
-use crate::support::files;
 use engine::base::{Error, Lang, error, text, tr};
+use lab::course::Course;
+use lab::rows::{self, TrialRow};
+use lab::verdict::{self, Failures};
+use lab::{
+    Grid, Metric, Provenance, RESAMPLES, Results, Study, csv, full_text, gate, html, json,
+    mark_older_trials, no_effect, older_trials_notes, plots, shared_clusters, terminal, tidy,
+};
+use support::Gate;
 
 const JSON_REPORT: &str = "report.json";
 const CSV_REPORT: &str = "trials.csv";
@@ -180,7 +176,7 @@ impl Outputs {
         let chart = self.svg.as_ref().map(|path| (path, plots::slide(study)));
         let page = self.html.as_ref().map(|path| (path, html::render(study)));
         for (path, text) in chart.into_iter().chain(page) {
-            match files::replace_file(path, text.as_bytes()) {
+            match support::replace_file(path, text.as_bytes()) {
                 Ok(()) => written.push(path.as_path()),
                 Err(error) => errors.push(error),
             }
@@ -216,7 +212,7 @@ impl Outputs {
 /// Removes the partial reports of killed processes. The caller must have locked the folder.
 pub(super) fn remove_leftovers(dir: &Path) {
     for (name, _) in REPORTS {
-        files::remove_leftovers(&dir.join(name));
+        support::remove_leftovers(&dir.join(name));
     }
 }
 
@@ -251,7 +247,7 @@ fn write_reports(study: &Study<'_>, dir: &Path) -> Vec<Error> {
     ];
     let mut errors = Vec::new();
     for (name, bytes) in contents {
-        if let Err(error) = files::replace_file(&dir.join(name), &bytes) {
+        if let Err(error) = support::replace_file(&dir.join(name), &bytes) {
             errors.push(error);
         }
     }

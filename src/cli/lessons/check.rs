@@ -5,10 +5,9 @@ use std::process::ExitCode;
 use super::{LessonsArgs, LoadedLesson, MIN_SIZE};
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use crate::scenario::lesson::check::{CheckLine, Checks, verify, verify_completeness};
-use crate::support::report::result_cell;
-use crate::support::report::{Column, Report, Table, Tone, counted};
 use engine::base::{Error, Lang, tr};
+use scenario::{CheckLine, Checks, verify, verify_completeness};
+use support::{Column, Report, Table, Tone, counted, result_cell};
 
 /// The sizes in which `--check` looks at every screen.
 const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];

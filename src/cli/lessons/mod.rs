@@ -16,13 +16,11 @@ use super::options::resolve_lang;
 use super::output;
 use super::receipt::{Receipt, write_output};
 use super::screenshot::parse_size;
-use crate::learn::tui::lesson::walk::{self, Tour};
-use crate::learn::tui::picture::svg;
-use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::scenario::Scenario;
-use crate::scenario::lesson::{Answer, Lang, Lesson, NOTES, Prediction, scripts, with_section};
-use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Error, error, text, tr};
+use learn::walk::{self, Tour};
+use learn::{Depth, Palette, Theme, svg};
+use scenario::{Answer, Lang, Lesson, NOTES, Prediction, Scenario, with_section};
+use support::{Cell, Column, Report, Table, Tone};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
 
@@ -175,7 +173,7 @@ fn print_lessons(
             );
             receipt.show()?;
         } else if args.scripts {
-            for script in Lang::En.scope(|| scripts::with_replies(&loaded.content)) {
+            for script in Lang::En.scope(|| scenario::with_replies(&loaded.content)) {
                 output::print(|out| writeln!(out, "{script}"))?;
             }
         } else {
@@ -214,7 +212,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
     }
     report.blank();
     report.aside(tr!("Play this lesson:", "开始这一课："));
-    report.command(format!("slotscope learn {}", crate::scenario::path_in_command(&loaded.file)));
+    report.command(format!("slotscope learn {}", scenario::path_in_command(&loaded.file)));
 }
 
 /// Returns the narration and the questions by time. A question comes before its answer.

@@ -6,17 +6,12 @@ use std::process::ExitCode;
 use super::LoadedLesson;
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use crate::learn::player::path::{ExamReport, goal_line};
-use crate::scenario::console::{self, Request, steps};
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
-use crate::scenario::{Secrets, library};
-use crate::support::files::load_text;
-use crate::support::report::result_cell;
-use crate::support::report::{Cell, Column, Report, Table, Tone};
 use engine::base::{Dur, Error, Lang, error, text, tr};
 use engine::trace::MODEL;
 use engine::world::plan::{Plan, Step};
+use learn::{ExamReport, goal_line};
+use scenario::{Assignment, GoalResult, Request, Secrets, all_met, repaired_faults, steps};
+use support::{Cell, Column, Report, Table, Tone, load_text, result_cell};
 
 const MAX_BYTES: u64 = 1 << 20;
 /// The latest time of a command or of the check.
@@ -68,7 +63,7 @@ fn built_in(name: &str) -> Result<PathBuf, Error> {
 }
 
 fn time(text: &str) -> Result<Dur, Error> {
-    match u64::try_from(console::parse_time(text)?) {
+    match u64::try_from(scenario::parse_console_time(text)?) {
         Ok(us) if Dur(us) <= MAX_TIME => Ok(Dur(us)),
         _ => Err(error!(
             "the time `{text}` must be between 0 and {MAX_TIME}",
@@ -83,7 +78,7 @@ fn answer(commands: &[String], plan: &Plan, secrets: &Secrets) -> Result<Vec<Ste
         let (at, line) = command.split_once(' ').unwrap_or((command, ""));
         let at = time(at)?;
         let line = &*secrets.in_line(line);
-        let Request::Do(actions) = console::parse(line, plan, 0)? else {
+        let Request::Do(actions) = scenario::parse_line(line, plan, 0)? else {
             return Err(error!("`{line}` does not act on a node", "`{line}` 不是对节点的操作"));
         };
         steps.extend(actions.into_iter().map(|action| Step::new(at, action)));

@@ -5,9 +5,9 @@ use std::path::Path;
 use clap::{Args as _, Command};
 
 use super::NewArgs;
-use crate::support::files::shell_quote;
 use engine::base::{Error, error, text};
 use engine::redis::rules::Version;
+use support::shell_quote;
 
 pub(super) fn check(path: &Path) -> Result<(), Error> {
     let word = path.to_string_lossy();

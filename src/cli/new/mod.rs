@@ -15,18 +15,14 @@ use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
 use super::progress;
-use crate::analysis::advice::obstacles;
-use crate::analysis::explain::{forms_in_part, waits_for};
-use crate::operate::import::compose;
-use crate::operate::what_if::{evidence::Evidence, sentinels::is_sentinel, trouble};
-use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
-use crate::scenario::{self, MAX_NODES};
-use crate::support::files::{replace_file, shell_quote};
-use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
+use analysis::{forms_in_part, obstacles, waits_for};
 use engine::base::{Bilingual, Dur, Error, error, text, tr};
 use engine::params::sentinel::RUN_ID_LEN;
 use engine::redis::rules::Version;
-use engine::redis_output::paste::{Kind, KubernetesFile, kind};
+use operate::{Evidence, compose, is_sentinel, trouble};
+use scenario::{Draft, MAX_NODES, NodeGroup, Remarks, Sentinels};
+use support::paste::{Kind, KubernetesFile, kind};
+use support::{Column, Report, Table, Tone, abbreviated_names, counted, replace_file, shell_quote};
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;

@@ -6,14 +6,11 @@ use std::process::{Command, Stdio};
 
 use super::PlayerOptions;
 use crate::cli::{output, sweep::SweptPair};
-use crate::learn::browser::{Home, PageServer};
-use crate::learn::tui::lesson::progress;
-use crate::learn::web::{Session, page};
-use crate::scenario::{Directives, Scenario, Source};
-use crate::support::files::{allow_no_new_inputs, os_error};
-use crate::support::platform::process::use_new_group;
-use crate::support::report::Tone;
 use engine::base::{Error, Lang, error, text, tr};
+use learn::{Home, PageServer, PageSession as Session, page, progress};
+use scenario::{Directives, Scenario, Source};
+use support::process::use_new_group;
+use support::{Tone, allow_no_new_inputs, os_error};
 
 /// JavaScript would round a larger number.
 const MAX_SEED: u64 = (1 << 53) - 1;

@@ -8,9 +8,9 @@ use clap::Args;
 use super::{PlayerOptions, is_terminal, library, play, run_session, theme};
 use crate::cli::options::resolve_lang;
 use crate::cli::{course, exit::finish};
-use crate::learn::tui::lesson::progress::lesson_to_continue;
-use crate::learn::tui::library::HOME_SCENARIO;
 use engine::base::{Error, tr};
+use learn::HOME_SCENARIO;
+use learn::progress::lesson_to_continue;
 
 /// The options that work here too, but that only the help of `play` lists.
 const UNLISTED: [&str; 7] = ["set", "version", "sweep", "picture", "at", "size", "keys"];

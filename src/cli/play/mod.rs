@@ -18,17 +18,13 @@ use super::overrides::Overrides;
 use super::receipt::write_output;
 use super::screenshot::{new_model, parse_moment, parse_size, press_keys, settled_player};
 use super::sweep::{SweepOption, SweptPair};
-use crate::learn::tui::cast::settle;
-use crate::learn::tui::lesson::progress;
-use crate::learn::tui::library::{HOME_SCENARIO, Library};
-use crate::learn::tui::live::Live;
-use crate::learn::tui::session::{AnyScreen, Session};
-use crate::learn::tui::theme::{Depth, Palette, Theme};
-use crate::learn::tui::{self, picture};
-use crate::operate::serve::send_with_password;
-use crate::scenario::{self, Directives, Scenario, lesson::Lang};
-use crate::support::report::{Cell, Column, Report, Table, Tone};
+use ::learn::{
+    AnyScreen, Depth, HOME_SCENARIO, Library, Live, Palette, Session, Theme, progress, settle,
+};
 use engine::base::{Error, error, text, tr};
+use operate::send_with_password;
+use scenario::{Directives, Lang, Scenario};
+use support::{Cell, Column, Report, Table, Tone};
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -136,7 +132,7 @@ fn fresh_seed() -> u64 {
 /// Runs a terminal session that starts on the screen `first`.
 fn run_session(first: AnyScreen, library: Library) -> Result<(), Error> {
     let mut session = Session::new(first, Box::new(library));
-    tui::show(&mut session).map_err(|e| error!("the terminal failed: {e}", "终端出错：{e}"))?;
+    ::learn::show(&mut session).map_err(|e| error!("the terminal failed: {e}", "终端出错：{e}"))?;
     if let Some(why) = &session.unkept {
         output::warn(tr!("your progress is not saved: {why}", "学习进度没有保存下来：{why}"));
     }
@@ -244,7 +240,7 @@ fn watch(args: &PlayerOptions, port: u16) -> Result<(), Error> {
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
-        let mut model = new_model(&scenario, scenario.seed, theme, tui::SMALLEST);
+        let mut model = new_model(&scenario, scenario.seed, theme, ::learn::SMALLEST);
         model.lang = lang;
         Ok(model)
     };
@@ -271,7 +267,7 @@ fn make_picture(
         settle(&mut model);
     }
     press_keys(&mut model, &args.keys)?;
-    Ok(model.lang.scope(|| picture::picture(&model)))
+    Ok(model.lang.scope(|| ::learn::picture(&model)))
 }
 
 fn is_terminal() -> bool {
@@ -283,7 +279,7 @@ fn is_terminal() -> bool {
 fn theme(chosen: Option<Palette>) -> Result<Theme, Error> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let no_color = var("NO_COLOR");
-    let colorterm = crate::support::platform::terminal::colorterm();
+    let colorterm = ::learn::colorterm();
     let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
     let palette = match (chosen, var("SLOTSCOPE_PALETTE")) {

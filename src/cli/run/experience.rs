@@ -2,18 +2,17 @@
 
 use serde::Serialize;
 
-use crate::analysis::account::Account;
-use crate::analysis::explain::experience::Experience;
 use crate::cli::json::{ms, since_formed};
 use crate::cli::signature::origin;
-use crate::lab::report::chart::Chart;
-use crate::lab::report::course::{self, Course};
-use crate::scenario::Source;
+use analysis::{Account, Experience};
 use engine::base::{Error, Histogram, error, text};
 use engine::redis::tools::clients::ClientSpec;
 use engine::service::{Span, syncs::Attempt};
 use engine::trace::HostId;
 use engine::world::{World, plan::Plan, readings::Period, routine::Choice};
+use lab::Chart;
+use lab::course::{self, Course};
+use scenario::Source;
 
 /// Checks that the scenario has a client whose requests [`chart`] can draw.
 pub(super) fn check_chart(plan: &Plan) -> Result<(), Error> {

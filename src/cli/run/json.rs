@@ -1,24 +1,20 @@
 //! `run --format json`.
 
-use crate::analysis::story::ending::Ending;
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use super::operations::OperationJson;
-use crate::analysis::account::failovers::TracedRun;
-use crate::analysis::advice::json::DiagnosisJson;
-use crate::analysis::explain::episodes::Blame;
-use crate::analysis::explain::{self, Failover, experience::Experience};
 use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::service_json::ServiceJson;
-use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
+use analysis::{Blame, DiagnosisJson, Ending, Experience, Failover, TracedRun};
 use engine::check::{InvariantResult, Ledger, Outcome, Verdict, Writes};
 use engine::redis::tools::clients::App;
 use engine::trace::MODEL;
 use engine::world::World;
+use scenario::{MixedCluster, Scenario};
 
 #[derive(Serialize)]
 pub(super) struct RunJson<'a> {
@@ -151,7 +147,7 @@ impl<'a> RunJson<'a> {
         let w = &outcome.world;
         let ending = Ending::of_run(outcome);
         let summary = ending.summary();
-        let failovers = explain::views(TracedRun::of(w), &summary.account.failovers);
+        let failovers = analysis::views(TracedRun::of(w), &summary.account.failovers);
         let experience = Experience::of(w, &summary.account);
         RunJson {
             header: HeaderJson {

@@ -16,17 +16,15 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::run_to_end;
 use super::servers::{self, ServerOptions};
-use crate::analysis::account::Account;
-use crate::analysis::report::run::{self as report, RunOptions};
-use crate::analysis::report::{DEFAULT_BUDGET, notes::title};
-use crate::lab::report::course::{self, Course};
-use crate::scenario::{Scenario, Source};
-use crate::support::files::{path_error, replace_file, replace_with};
-use crate::support::report::Report;
+use analysis::run::{self, RunOptions};
+use analysis::{Account, DEFAULT_BUDGET, title};
 use engine::base::{Error, Lang, tr};
 use engine::check::Outcome;
 use engine::trace::Level;
 use engine::world::World;
+use lab::course::{self, Course};
+use scenario::{Scenario, Source};
+use support::{Report, path_error, replace_file, replace_with};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -97,7 +95,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let mut outcome = args.format.lang().scope(|| run.finish(&scenario.script));
     if !args.overrides.is_empty()
         && source.is_built_in_story(&scenario)
-        && let Some(note) = report::excuse_expectations(&mut outcome)
+        && let Some(note) = run::excuse_expectations(&mut outcome)
     {
         output::note(note);
     }
@@ -127,7 +125,7 @@ fn show_report(scenario: &Scenario, outcome: &Outcome, arguments: &str) -> Resul
     let add_chart: &dyn Fn(&mut Report) = &|report| course::add_to(report, &courses);
     let add_chart = (!courses.is_empty()).then_some(add_chart);
     let options = RunOptions { detail: output::detail(), arguments, add_chart };
-    output::show(&report::describe(scenario, outcome, options))
+    output::show(&run::describe(scenario, outcome, options))
 }
 
 fn check_outputs(args: &RunArgs, scenario: &Scenario) -> Result<(), Error> {
@@ -182,7 +180,7 @@ fn write_chart(
     let svg = experience::chart(
         w,
         &Account::of_run(outcome),
-        report::verdict(outcome),
+        run::verdict(outcome),
         title(scenario, w.seed),
         source,
     )?;

@@ -2,9 +2,8 @@
 
 use serde::Serialize;
 
-use crate::analysis::account::operations::{Failure, Operation, OperationKind};
-use crate::analysis::account::operations::{Operations, Progress};
 use crate::cli::json::since_formed;
+use analysis::{Failure, Operation, OperationKind, Operations, Progress};
 use engine::check::Outcome;
 
 /// A command of the operator. Times are ms since the deployment was formed.

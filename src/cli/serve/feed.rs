@@ -2,15 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::account::failovers::{Server, TracedRun};
-use crate::analysis::account::{Account, AccountReader};
-use crate::analysis::explain::{self, recap::KeyMoment, recap::Recap};
-use crate::analysis::story::operations;
 use crate::cli::output;
-use crate::support::report::{Cell, Column, Report, Table, Tone};
+use analysis::{Account, AccountReader, KeyMoment, Recap, Server, TracedRun};
 use engine::base::{Dur, SimTime, tr};
 use engine::service::{Availability, Watch};
 use engine::world::World;
+use support::{Cell, Column, Report, Table, Tone};
 
 /// How long a promotion waits to be printed together with the end of its outage.
 const SPREAD_TIME: Dur = Dur::secs(1);
@@ -67,10 +64,10 @@ impl EventFeed {
         let events = &w.trace.events[self.seen_events..];
         let events = &events[events.partition_point(|e| e.at < formed)..];
         self.seen_events = w.trace.events.len();
-        let mut moments = operations::faults(w, events);
+        let mut moments = analysis::faults(w, events);
         if self.seen_steps != w.plan.steps.len() || !events.is_empty() {
             self.seen_steps = w.plan.steps.len();
-            let delays = operations::delays(w);
+            let delays = analysis::delays(w);
             moments.extend(delays.iter().skip(self.seen_delays).cloned());
             self.seen_delays = delays.len();
         }
@@ -111,7 +108,7 @@ impl RecoveryFeed {
                 self.printed_outages.extend(ended.map(|span| span.from));
                 let mut recap = Recap::of(record, run);
                 recap.link_to(w, availability);
-                moments.extend(operations::takeover_moment(&recap));
+                moments.extend(analysis::takeover_moment(&recap));
             }
         }
         moments
@@ -123,7 +120,7 @@ impl RecoveryFeed {
         for outage in &availability.outages {
             if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
                 let length = outage.span.length().readable();
-                let story = explain::outage::story(w, outage);
+                let story = analysis::story(w, outage);
                 let text = tr!(
                     "writes are back (outage: {length}; {story})",
                     "写入恢复（不可用时间 {length}；{story}）"

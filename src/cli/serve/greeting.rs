@@ -1,12 +1,11 @@
 //! The first lines of `slotscope serve`, which say how to connect.
 
-use crate::operate::serve::Server;
-use crate::scenario::versions::version_names;
-use crate::support::files::shell_quote;
-use crate::support::report::counted;
 use engine::base::tr;
 use engine::world::World;
 use engine::world::plan::{NodeSpec, Plan};
+use operate::Server;
+use scenario::version_names;
+use support::{counted, shell_quote};
 
 /// Describes the deployment and how to connect to it.
 pub(super) fn greeting(server: &Server) -> String {

@@ -6,10 +6,8 @@ use std::path::Path;
 
 use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::output;
-use crate::support::files::{path_error, shell_quote};
-use crate::support::platform::{UnixOnly, files::symlink};
-use crate::support::report::Tone;
 use engine::base::{Error, error, listed, tr};
+use support::{Tone, UnixOnly, path_error, shell_quote, symlink};
 
 /// The names under which this program acts as a node of a simulated deployment.
 pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];

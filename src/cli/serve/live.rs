@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use super::feed::EventFeed;
 use super::greeting::greeting;
-use crate::analysis::story::ending::Ending;
 use crate::cli::output;
-use crate::operate::serve::{Server, Summary};
-use crate::support::report::{Report, Tone, counted, grouped};
+use analysis::Ending;
 use engine::base::{Error, Lang, error, text, tr};
+use operate::{Server, Summary};
+use support::{Report, Tone, counted, grouped};
 
 /// The number of reports that may wait for a slow reader. Further ones are dropped.
 const BACKLOG: usize = 1000;

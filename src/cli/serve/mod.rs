@@ -1,7 +1,6 @@
 //! `slotscope serve`: a simulated deployment for real clients, or for scripts that start
 //! `redis-server` themselves.
 
-use crate::operate::serve::ports;
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{path::PathBuf, process::ExitCode};
@@ -11,13 +10,13 @@ use super::interrupt::stop_flag;
 use super::output;
 use super::overrides::Overrides;
 use super::servers::ServerOptions;
-use crate::learn::tui::lesson::progress;
-use crate::operate::serve::{Options, Server, Speed, universe};
-use crate::scenario::{self, Scenario, Secrets, Source};
-use crate::support::platform::{UnixOnly, process};
 use engine::base::{Error, error, text, tr};
 use engine::trace::Level;
 use engine::world::World;
+use learn::progress;
+use operate::{Options, Server, Speed, ports, universe};
+use scenario::{Scenario, Secrets, Source};
+use support::{UnixOnly, process};
 
 mod feed;
 mod greeting;

@@ -1,14 +1,14 @@
 //! The deployment that `slotscope serve` simulates if it is given no scenario.
 
-use crate::operate::serve::ports;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
 use super::ServeArgs;
-use crate::scenario::Source;
 use engine::base::release::REDIS_7_0;
 use engine::base::{Error, error, tr};
+use operate::ports;
+use scenario::Source;
 
 /// The first ports without `--port`.
 const SERVER_PORT: u16 = 6379;

@@ -9,12 +9,13 @@ use std::process::{Command, ExitCode, Stdio};
 
 use super::install_shims::NAMES;
 use crate::cli::output;
-use crate::operate::serve::process::settings::{ProcessSettings, parse_command_line};
-use crate::operate::serve::process::{ARGS_VAR, STDIN_VAR, run_node, version};
-use crate::support::files::{decode_text, printable, read_limited};
 use engine::base::Error;
 use engine::params::MAX_CONF_BYTES;
 use engine::resp::{quote, split_args};
+use operate::process::{
+    ARGS_VAR, ProcessSettings, STDIN_VAR, parse_command_line, run_node, version,
+};
+use support::{decode_text, printable, read_limited};
 
 const USAGE: &str = "Usage: redis-server [/path/to/redis.conf] [options] [-]
        redis-server - (read config from stdin)

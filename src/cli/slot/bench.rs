@@ -11,16 +11,12 @@ use super::{KeyInput, list, speed_chart, summary};
 use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::progress::progress_bar;
 use crate::cli::{exit::finish, options::Format, output};
-use crate::keys::bench::timing::{Timing, first_disagreement, time};
-use crate::keys::bench::{self, BASELINE, BATCH, BITWISE, Contender, Effort, SINGLE, Workload};
-use crate::keys::display_key;
-use crate::keys::distribution::DistributionOptions;
-use crate::keys::evenness::DEFAULT_THRESHOLD;
-use crate::keys::placement::Placements;
-use crate::keys::unit::Unit;
-use crate::support::files;
-use crate::support::report::{Column, Report, Table, Tone, bytes, counted};
 use engine::base::{Error, error, text, tr};
+use keys::{
+    BASELINE, BATCH, BITWISE, Contender, DEFAULT_THRESHOLD, DistributionOptions, Effort,
+    Placements, SINGLE, Timing, Unit, Workload, display_key, first_disagreement, time,
+};
+use support::{Column, Report, Table, Tone, bytes, counted};
 
 /// The options that work here too, but that only the help of `slot` lists.
 const UNLISTED: [&str; 5] = ["keys", "null", "raw", "resp", "csv"];
@@ -99,7 +95,7 @@ pub(super) fn time_keys(
     let keys = keys_to_time(args)?;
     check_agreement(&keys, &mut contenders)?;
 
-    let mut others = bench::workloads();
+    let mut others = keys::workloads();
     if !wants_all || !args.keys.is_empty() {
         others.retain(|it| svg.is_some() && speed_chart::LENGTHS.contains(&it.mean_len()));
     }
@@ -115,7 +111,7 @@ pub(super) fn time_keys(
     let headline = headline(main, kernels.first());
     if let Some(path) = svg {
         let svg = speed_chart::svg(kernels.first(), !args.keys.is_empty(), &headline, by_kind);
-        files::replace_file(path, svg.as_bytes())?;
+        support::replace_file(path, svg.as_bytes())?;
     }
     if format == Format::Json {
         return print_json(&rows, &placements);
@@ -134,16 +130,16 @@ pub(super) fn time_keys(
     add_placements(&mut report, &placements);
     if report.is_verbose() {
         report.blank();
-        report.aside(bench::processor().trim_end());
-        report.table(bench::all_results(by_kind.iter().map(|row| &row.measured)));
+        report.aside(keys::processor().trim_end());
+        report.table(keys::all_results(by_kind.iter().map(|row| &row.measured)));
     }
     output::show(&report)
 }
 
 fn contenders(kernels: &[String], wants_all: bool) -> Result<Vec<Contender<'static>>, Error> {
-    let mut all = bench::of_kernels(kernels)?;
+    let mut all = keys::of_kernels(kernels)?;
     if kernels.is_empty() {
-        all.push(bench::bitwise());
+        all.push(keys::bitwise());
         all.retain(|contender| wants_all || USUAL.contains(&contender.name.as_str()));
     }
     Ok(all)
@@ -159,7 +155,7 @@ pub(super) fn ours(kernel: Option<&String>) -> [String; 2] {
 
 fn keys_to_time(args: &KeyInput) -> Result<Workload, Error> {
     if args.keys.is_empty() {
-        return Ok(Workload { name: "mixed 100k".into(), ..bench::mixed(SAMPLE_KEYS) });
+        return Ok(Workload { name: "mixed 100k".into(), ..keys::mixed(SAMPLE_KEYS) });
     }
     let keys = list::with_keys(args, keep_all)?;
     if keys.is_empty() {
@@ -204,7 +200,7 @@ fn check_agreement(keys: &Workload, contenders: &mut [Contender<'_>]) -> Result<
 
 /// Returns a row for each kind of keys and each function. Those of the `main` keys come last.
 fn time_all(others: &[Workload], main: &Workload, contenders: &mut [Contender<'_>]) -> Vec<Timing> {
-    let was_busy = bench::machine::is_busy();
+    let was_busy = keys::is_busy();
     let bar = progress_bar(others.len() as u64 + 1, &tr!("kinds of keys", "种键"));
     let mut rows = Vec::new();
     for workload in others {
@@ -213,7 +209,7 @@ fn time_all(others: &[Workload], main: &Workload, contenders: &mut [Contender<'_
     }
     rows.extend(time(main, contenders, THOROUGH));
     bar.finish_and_clear();
-    if was_busy || bench::machine::is_busy() {
+    if was_busy || keys::is_busy() {
         for row in &mut rows {
             row.disturbed = true;
         }

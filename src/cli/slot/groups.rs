@@ -9,11 +9,10 @@ use serde::{Serialize, Serializer};
 
 use super::lookup::{self, KeyRow};
 use crate::cli::output;
-use crate::keys::groups::{Groups, KeyGroup};
-use crate::keys::{braces::TagProposal, layout::SlotOwners};
 use crate::slot::key_slot;
-use crate::support::report::{Report, Tone, counted, grouped};
 use engine::base::{Error, tr};
+use keys::{Groups, KeyGroup, SlotOwners, TagProposal};
+use support::{Report, Tone, counted, grouped};
 
 /// The number of groups that the default report shows.
 const MAX_SHOWN: usize = 3;

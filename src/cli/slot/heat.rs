@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use crate::keys::unit::Unit;
-use crate::lab::report::chart::{Chart, HeatMap, Plot};
 use crate::slot::Tally;
 use engine::base::tr;
+use keys::Unit;
+use lab::{Chart, HeatMap, Plot};
 
 /// Shading characters, from lowest to highest load.
 const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];

@@ -5,10 +5,9 @@ use std::cmp::Reverse;
 use super::SlotArgs;
 use super::moves::Moves;
 use super::summary::{BAR_WIDTH, MAX_MASTERS, tone_of};
-use crate::keys::hot_slots::SlotLoads;
-use crate::keys::unit::Unit;
-use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 use engine::base::tr;
+use keys::{SlotLoads, Unit};
+use support::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// Asks each master that has slots about all of them.
 const ASK_ALL_MASTERS: [&str; 3] = [

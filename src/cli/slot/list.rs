@@ -10,19 +10,14 @@ use std::time::Duration;
 use super::{KeyInput, SlotArgs, SlotFormat, heat, hot, lookup, print_notes, summary};
 use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::output;
-use crate::keys::bench::Workload;
-use crate::keys::coverage::{is_same_node, used_slots};
-use crate::keys::distribution::{Distribution, DistributionOptions};
-use crate::keys::hot_slots::SlotLoads;
-use crate::keys::layout::SlotOwners;
-use crate::keys::read::delimited::{Delimiter, count_delimited};
-use crate::keys::read::format::ExpectedList;
-use crate::keys::read::source::{self, Input, KeyList};
-use crate::keys::read::{InputError, KeyCounts, KeyFeed, Reading, format, rdb, resp};
-use crate::keys::unit::Unit;
 use crate::slot::{SlotSet, Tally};
-use crate::support::files;
 use engine::base::{Error, Lang, error, text, tr};
+use keys::format::{self, ExpectedList};
+use keys::source::{self, Input, KeyList};
+use keys::{
+    Delimiter, Distribution, DistributionOptions, InputError, KeyCounts, KeyFeed, Reading,
+    SlotLoads, SlotOwners, Unit, Workload, count_delimited, is_same_node, rdb, resp, used_slots,
+};
 
 /// The number of hash tags or slots in the short report, and in any other.
 const FEW_ROWS: usize = 3;
@@ -95,7 +90,7 @@ fn options(args: &SlotArgs, layout: &SlotOwners, unit: Unit) -> DistributionOpti
 
 fn write_heat_map(args: &SlotArgs, tally: &Tally, unit: Unit) -> Result<(), Error> {
     let Some(path) = &args.svg else { return Ok(()) };
-    files::replace_file(path, heat::svg(tally, unit).as_bytes())
+    support::replace_file(path, heat::svg(tally, unit).as_bytes())
 }
 
 fn print_csv(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {

@@ -6,14 +6,14 @@ use serde::Serialize;
 
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::keys::bench::Workload;
-use crate::keys::braces::{TagProposal, differ_only_in_braces};
-use crate::keys::{display_key, escape::escape, layout::SlotOwners, odd::OddKeys};
-use crate::lab::report::rows::without_formula;
 use crate::slot::{SLOTS, TagRule, hash_tag, key_slot, key_slots};
-use crate::support::files::table::write_row;
-use crate::support::report::{Column, Report, Table, Tone};
 use engine::base::{Error, Localized, localized, tr};
+use keys::{
+    OddKeys, SlotOwners, TagProposal, Workload, differ_only_in_braces, display_key, escape,
+};
+use lab::rows::without_formula;
+use support::table::write_row;
+use support::{Column, Report, Table, Tone};
 
 /// The output of `--format json`.
 #[derive(Serialize)]

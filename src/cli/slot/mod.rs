@@ -14,16 +14,10 @@ use super::input::read_paste;
 use super::options::Format;
 use super::output;
 use super::progress::thread_count_parser;
-use crate::keys::bench::Workload;
-use crate::keys::command::{KeyedCommand, with_raw_hint};
-use crate::keys::evenness::DEFAULT_THRESHOLD;
-use crate::keys::groups::Groups;
-use crate::keys::layout::SlotOwners;
-use crate::keys::read::decorated;
-use crate::keys::read::source::{self, KeyList};
-use crate::keys::unit::Unit;
-use crate::support::files::{note_input, shell_quote};
 use engine::base::{Bytes, Error, error, text, tr};
+use keys::source::{self, KeyList};
+use keys::{DEFAULT_THRESHOLD, Groups, KeyedCommand, SlotOwners, Unit, Workload, with_raw_hint};
+use support::{note_input, shell_quote};
 
 pub(super) mod bench;
 mod groups;
@@ -341,7 +335,7 @@ fn check_groups(
     }
     list.normalize_line_endings();
     print_notes(path, &list.notes);
-    print_notes(path, decorated::decoration_note(&list.start).as_slice());
+    print_notes(path, keys::decoration_note(&list.start).as_slice());
     let mut groups = Groups::new(list.into_text(), is_raw);
     let printed = match format {
         Format::Json => groups::print_json(&mut groups, layout),

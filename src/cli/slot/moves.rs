@@ -1,10 +1,10 @@
 //! The part of a report that says which slots to move.
 
-use crate::keys::distribution::{Balance, MovesReport, MovesRow};
-use crate::keys::evenness::{Evenness, ROUNDING_MARGIN, Spread, format_percent};
-use crate::keys::unit::Unit;
-use crate::support::report::{Column, Report, Table, counted, percent};
 use engine::base::tr;
+use keys::{
+    Balance, Evenness, MovesReport, MovesRow, ROUNDING_MARGIN, Spread, Unit, format_percent,
+};
+use support::{Column, Report, Table, counted, percent};
 
 /// The numbers of commands and of slots that are listed without `-v`.
 const MAX_COMMANDS: usize = 8;

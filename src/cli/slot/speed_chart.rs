@@ -1,12 +1,9 @@
 //! The chart of `bench`: the time per key by its length.
 
 use super::bench::{is_unoptimised, label, ours};
-use crate::keys::bench::timing::Timing;
-use crate::keys::bench::{BASELINE, BITWISE};
-use crate::lab::bounds::Value;
-use crate::lab::report::Scale;
-use crate::lab::report::chart::{Axis, Chart, Estimate, Line, Lines, Plot};
 use engine::base::tr;
+use keys::{BASELINE, BITWISE, Timing};
+use lab::{Axis, Chart, Estimate, Line, Lines, Plot, Scale, Value};
 
 /// The lengths of the keys, in bytes.
 pub(super) const LENGTHS: [f64; 6] = [9.0, 16.0, 32.0, 64.0, 256.0, 1024.0];

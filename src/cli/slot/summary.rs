@@ -2,11 +2,9 @@
 
 use super::heat;
 use super::moves::Moves;
-use crate::keys::distribution::{Distribution, MasterRow, TagRow};
-use crate::keys::evenness::{Evenness, LARGE, Spread};
-use crate::keys::unit::Unit;
-use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 use engine::base::tr;
+use keys::{Distribution, Evenness, LARGE, MasterRow, Spread, TagRow, Unit};
+use support::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// The number of masters that the default report lists.
 pub(super) const MAX_MASTERS: usize = 8;

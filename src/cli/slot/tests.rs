@@ -3,14 +3,13 @@
 use std::num::NonZeroUsize;
 
 use super::{heat, summary};
-use crate::keys::distribution::{Distribution, DistributionOptions, MovesRow};
-use crate::keys::layout::SlotOwners;
-use crate::keys::read::delimited::{Delimiter, count_delimited};
-use crate::keys::read::{KeyCounts, Reading};
-use crate::keys::unit::Unit;
 use crate::slot::{Load, SLOTS, SlotSet};
-use crate::support::report::{Report, Screen};
 use engine::base::Rng;
+use keys::{
+    Delimiter, Distribution, DistributionOptions, KeyCounts, MovesRow, Reading, SlotOwners, Unit,
+    count_delimited,
+};
+use support::{Report, Screen};
 
 fn lines(bytes: &[u8]) -> KeyCounts {
     count_delimited(bytes, Delimiter::Line, Reading::Counts(NonZeroUsize::MIN)).unwrap()

@@ -1,6 +1,5 @@
 //! `slotscope verify`: compares the simulator with real servers or with a recording of them.
 
-use crate::verify::fidelity::request::Request;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -11,11 +10,12 @@ use super::options::{Format, LabFormat, parse_version};
 use super::output;
 use super::recording::Replay;
 use super::servers::ServerOptions;
-use crate::lab::store::restore_built_in_scenarios;
-use crate::scenario::vary::effect::{self, Servers, Variant};
-use crate::scenario::{Directives, Scenario, vary::Setting};
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
+use lab::restore_built_in_scenarios;
+use scenario::effect::{self, Servers, Variant};
+use scenario::{Directives, Scenario, Setting};
+use verify::Request;
 
 mod survey;
 mod virtual_time;
@@ -167,7 +167,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     if let Some(dir) = &args.out
         && restore_built_in_scenarios(dir, std::slice::from_mut(&mut scenario.source))
     {
-        scenario = crate::scenario::vary::vary(&scenario.source, &args.set, Directives::Known)?;
+        scenario = scenario::vary(&scenario.source, &args.set, Directives::Known)?;
     }
     let source = scenario.source.clone();
     if !args.resume {

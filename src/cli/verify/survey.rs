@@ -1,7 +1,5 @@
 //! `slotscope verify --all`.
 
-use crate::support::job::Job;
-use crate::verify::fidelity::survey::{subjects, survey};
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -12,11 +10,11 @@ use crate::cli::destinations::{Destinations, FileKind};
 use crate::cli::exit::Exit;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::cli::progress::format_progress;
-use crate::support::files::replace_file;
-use crate::verify::hunt::duel::RUNS;
+use crate::cli::progress::{format_progress, new_job};
 use engine::base::{Error, Lang, error, text, tr};
 use engine::real_server::Executable;
+use support::replace_file;
+use verify::{RUNS, subjects, survey};
 
 pub(super) fn run(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<ExitCode, Error> {
     check_trials(args)?;
@@ -26,7 +24,7 @@ pub(super) fn run(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         .folder_with("--out", args.out.as_deref(), runs)
         .check()?;
     let subjects = subjects(&args.only)?;
-    let job = Job::new((subjects.len() * programs.len()) as u64, &tr!("comparisons", "次比较"));
+    let job = new_job((subjects.len() * programs.len()) as u64, &tr!("comparisons", "次比较"));
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let is_verbose = output::report().is_verbose();

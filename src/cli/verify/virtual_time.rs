@@ -1,8 +1,6 @@
 //! `slotscope verify --virtual`: compares each metric of the model with that of a real program that
 //! runs on the same simulated clock and network.
 
-use crate::support::job::Job;
-use crate::verify::fidelity::virtual_time::{compare, real_trials};
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -10,10 +8,12 @@ use super::VerifyArgs;
 use crate::cli::exit::Exit;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::scenario::Scenario;
-use crate::verify::fidelity::report::text;
+use crate::cli::progress::new_job;
 use engine::base::{Error, error, text, tr};
 use engine::real_server::Executable;
+use scenario::Scenario;
+use verify::text;
+use verify::virtual_time::{compare, real_trials};
 
 const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;
@@ -24,7 +24,7 @@ pub(super) fn run(
     scenario: &Scenario,
     program: &Arc<Executable>,
 ) -> Result<ExitCode, Error> {
-    let job = Job::new(args.trials + args.simulated, &tr!("trials", "次试验"));
+    let job = new_job(args.trials + args.simulated, &tr!("trials", "次试验"));
     check_trials(args)?;
     let request = args.request();
     let comparison = args.format.lang().scope(|| {

@@ -1,8 +1,5 @@
 //! `slotscope verify`: compares the model with real servers that run on loopback, in real time.
 
-use crate::support::job::Job;
-use crate::support::ports::Ports;
-use crate::verify::fidelity::wall_clock::series::{run_real_trials, run_simulated_trials};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,14 +9,14 @@ use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::cli::progress::format_progress;
-use crate::lab::samples::samples;
-use crate::scenario::{Scenario, Source};
-use crate::verify::fidelity::compare::{Comparison, Options, compare};
-use crate::verify::fidelity::report::text;
-use crate::verify::fidelity::wall_clock::Subject;
-use crate::verify::servers::processes::Program;
+use crate::cli::progress::{format_progress, new_job};
 use engine::base::{Error, error, text, tr};
+use lab::samples;
+use scenario::{Scenario, Source};
+use support::Ports;
+use verify::{
+    Comparison, Options, Program, Subject, compare, run_real_trials, run_simulated_trials, text,
+};
 
 /// Compares one scenario.
 pub(super) fn run(
@@ -35,7 +32,7 @@ pub(super) fn run(
     let program = Program::find(args.server.first().map(PathBuf::as_path))?;
     let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
     let request = args.request();
-    let job = Job::new(args.trials, &tr!("real trials", "次真实试验"));
+    let job = new_job(args.trials, &tr!("real trials", "次真实试验"));
     let (store, done) = match &args.out {
         Some(dir) => {
             let (store, rows) =

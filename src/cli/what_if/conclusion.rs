@@ -1,19 +1,18 @@
 //! The end of `slotscope what-if`: its gates, its files and its exit code.
 
-use crate::support::job::Job;
 use std::path::Path;
 use std::process::ExitCode;
 
 use super::WhatIfArgs;
+use super::gate;
 use super::present::CurrentState;
 use super::report::SurveySummary;
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use crate::operate::what_if::procedure::RehearsedProcedure;
-use crate::operate::what_if::trouble::Trouble;
-use crate::scenario;
-use crate::support::files::{replace_file, shell_quote};
 use engine::base::{Error, tr};
+use operate::RehearsedProcedure;
+use operate::trouble::Trouble;
+use support::{Job, replace_file, shell_quote};
 
 /// What the survey contributes to the files and to the exit code.
 #[derive(Default)]
@@ -29,8 +28,8 @@ impl<'a> SurveyResult<'a> {
         let unasked = summary.present.unknown_timers();
         let blind_spot = summary.present.blind_spot();
         let failures = args.gate.iter().filter_map(|gate| {
-            gate.failure(&summary.singles, &wiped)
-                .or_else(|| gate.doubt(unasked.as_deref()?))
+            gate::failure(gate, &summary.singles, &wiped)
+                .or_else(|| gate::doubt(gate, unasked.as_deref()?))
                 .or_else(|| Some(gate.failure_message(blind_spot.as_deref()?)))
         });
         SurveyResult {
@@ -56,7 +55,7 @@ pub(super) fn conclude(
     let has_unreadable_dumps =
         present.trouble.as_deref().is_some_and(Trouble::has_unreadable_dumps);
     if present.is_urgent() || has_unreadable_dumps && failures.is_empty() {
-        failures = args.gate.iter().map(|gate| gate.failure_in_trouble()).collect();
+        failures = args.gate.iter().map(gate::failure_in_trouble).collect();
     }
     if let Some(server) = &present.denial {
         output::warn(server.warning());

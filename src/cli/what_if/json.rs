@@ -2,9 +2,8 @@
 
 use serde::Serialize;
 
-use crate::operate::what_if::loss::{Kind, Unit};
-use crate::operate::what_if::outages::Outages;
 use engine::redis::rules::Version;
+use operate::{Kind, Outages, Unit};
 
 /// Returns the name of the simulated version.
 pub(super) fn version_name(version: Version) -> String {

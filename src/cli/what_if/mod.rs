@@ -1,9 +1,6 @@
 //! `slotscope what-if`: says how to get a real deployment out of trouble, finds which node, host,
 //! rack and zone failures it survives, and suggests commands that remove single points of failure.
 
-use crate::operate::what_if::simulated::ScenarioDeployment;
-use crate::support::gate::Gate;
-use crate::support::job::Job;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -13,17 +10,17 @@ use super::exit::finish;
 use super::input::{join_errors, read_hosts, read_paste};
 use super::options::{Format, parse_milliseconds, parse_version};
 use super::output;
-use crate::operate::what_if::evidence::live::{self, LiveTarget};
-use crate::operate::what_if::evidence::{Address, Reading};
-use crate::operate::what_if::sentinels::is_sentinel;
-use crate::operate::what_if::trouble::NODE_TIMEOUTS_MS;
-use crate::support::report::abbreviated_names;
+use crate::cli::progress::new_job;
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
-use engine::redis_output::paste::without_notes;
 use engine::world::World;
+use operate::live::{self, LiveTarget};
+use operate::trouble::NODE_TIMEOUTS_MS;
+use operate::{Address, Reading, ScenarioDeployment, is_sentinel};
 use present::CurrentState;
 use scenario::{Input, form};
+use support::paste::without_notes;
+use support::{Gate, abbreviated_names};
 
 mod cluster;
 mod conclusion;
@@ -289,7 +286,7 @@ fn examine(
     let reading = reading.map_err(|errors| {
         partial::report_clues(args, &paste.name, &paste.text, join_errors(errors))
     })?;
-    let job = Job::new(0, &tr!("trials", "次试验"));
+    let job = new_job(0, &tr!("trials", "次试验"));
     let mut present = match simulation {
         Some(world) => args.format.lang().scope(|| CurrentState::of_simulation(world)),
         None => CurrentState::of_replies(args, &paste.text, &reading.evidence),

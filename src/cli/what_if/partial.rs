@@ -10,12 +10,11 @@ use super::json::version_name;
 use super::present::{CurrentState, PresentJson, names_several_masters};
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::evidence::Reading;
-use crate::operate::what_if::sentinels::is_sentinel;
-use crate::operate::what_if::trouble::clues;
-use crate::support::report::Tone;
 use engine::base::{Error, error, text, tr};
-use engine::redis_output::paste::{Kind, kind};
+use operate::trouble::clues;
+use operate::{Reading, is_sentinel};
+use support::Tone;
+use support::paste::{Kind, kind};
 
 /// The number of clues that follow the first.
 const MAX_CLUES: usize = 6;

@@ -1,7 +1,5 @@
 //! The state that the deployment is in now. Trouble comes before the survey of further failures.
 
-use crate::analysis::advice::obstacles;
-use crate::support::job::Job;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
@@ -10,21 +8,20 @@ use super::WhatIfArgs;
 use super::unchecked::Unchecked;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::evidence::{Evidence, Witness};
-use crate::operate::what_if::instance::Instances;
-use crate::operate::what_if::promotion::HinderedServer;
-use crate::operate::what_if::trouble::{
-    Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Trouble, TroubleJson,
-};
-use crate::scenario::mixed_cluster::MixedCluster;
-use crate::scenario::mixes::{Mix, ShardMember, mixes};
-use crate::support::report::abbreviated_names;
+use crate::cli::progress::new_job;
+use analysis::obstacles;
 use engine::base::tr;
 use engine::check::{Role, role_of};
 use engine::params::Config;
 use engine::redis::rules::Version;
 use engine::world::World;
 use engine::world::plan::NodeSpec;
+use operate::trouble::{
+    Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Trouble, TroubleJson,
+};
+use operate::{Evidence, HinderedServer, Instances, Witness};
+use scenario::{Mix, MixedCluster, ShardMember, mixes};
+use support::abbreviated_names;
 
 #[derive(Default)]
 pub(super) struct CurrentState {
@@ -116,7 +113,7 @@ impl CurrentState {
     pub fn rehearse(&mut self, args: &WhatIfArgs, evidence: &Evidence) {
         let Some(trouble) = &mut self.trouble else { return };
         args.format.lang().scope(|| {
-            let job = Job::new(0, &tr!("simulations", "次演练"));
+            let job = new_job(0, &tr!("simulations", "次演练"));
             trouble.rehearse(evidence, &job);
             job.bar.finish_and_clear();
         });

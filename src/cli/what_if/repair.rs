@@ -2,11 +2,9 @@
 
 use super::WhatIfArgs;
 use super::report::SurveySummary;
-use crate::operate::what_if::advice::FatalCounts;
-use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection};
-use crate::operate::what_if::proof::Proof;
-use crate::support::report::{Report, Tone, counted, sentence};
 use engine::base::tr;
+use operate::{FatalCounts, Proof, RehearsedProcedure, Rejection};
+use support::{Report, Tone, counted, sentence};
 
 /// The number of changes that a report names without its steps.
 const MAX_CHANGES: usize = 4;

@@ -8,10 +8,10 @@ use super::repair::Repair;
 use super::rows::{ClassCounts, FailureRow, UnitNoun, detailed_table, grouped_singles_table};
 use crate::cli::output;
 use crate::cli::progress::format_progress;
-use crate::operate::what_if::Class;
-use crate::operate::what_if::trouble::RestartLoss;
-use crate::support::report::{Report, Tone, counted, grouped};
 use engine::base::tr;
+use operate::Class;
+use operate::trouble::RestartLoss;
+use support::{Report, Tone, counted, grouped};
 
 /// The default of `--show`, without and with `-v`.
 const DEFAULT_ROWS: usize = 4;

@@ -2,12 +2,9 @@
 
 use std::fmt::{self, Display};
 
-use crate::operate::what_if::loss::{ClassReason, Kind, Unit};
-use crate::operate::what_if::outages::{Downtime, Outages};
-use crate::operate::what_if::rearrange::{NEW_HOST, THIRD_HOST};
-use crate::operate::what_if::{Class, instance::ASKED};
-use crate::support::report::{Cell, Column, Table, Tone, counted, grouped};
 use engine::base::{Dur, Localized, localized, tr};
+use operate::{ASKED, Class, ClassReason, Downtime, Kind, NEW_HOST, Outages, THIRD_HOST, Unit};
+use support::{Cell, Column, Table, Tone, counted, grouped};
 
 /// The classes in the order of the report.
 pub(super) const CLASSES: [Class; 3] = [Class::Fatal, Class::Degraded, Class::Survivable];

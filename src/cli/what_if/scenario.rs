@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use super::{NamedText, WhatIfArgs};
 use crate::cli::progress;
-use crate::scenario::{self, Scenario};
-use crate::support::files::Text;
 use engine::base::Error;
 use engine::world::World;
+use scenario::Scenario;
+use support::Text;
 
 /// What the argument NODES names.
 pub(super) enum Input {

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::cli::output;
-use crate::operate::what_if::evidence::Evidence;
-use crate::operate::what_if::trouble::NODE_TIMEOUTS_MS;
 use engine::base::tr;
+use operate::Evidence;
+use operate::trouble::NODE_TIMEOUTS_MS;
 
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
 pub(super) const DOWN_AFTER: &str = "down-after-milliseconds";

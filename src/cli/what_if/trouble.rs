@@ -7,8 +7,8 @@ use super::present::CurrentState;
 use super::repair::add_script_hint;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::support::report::Report;
 use engine::base::Error;
+use support::Report;
 
 /// Prints the facts about any trouble.
 pub(super) fn show_facts(present: &CurrentState, args: &WhatIfArgs) -> Result<(), Error> {

@@ -1,10 +1,10 @@
 //! What could make a failure fatal, but is not shown by the input. No gate passes on it.
 
-use crate::operate::what_if::evidence::{Evidence, Gap, Hindrance, Role, Witness};
-use crate::operate::what_if::promotion::{HinderedServer, Promotions, ask_live};
-use crate::operate::what_if::sentinels::Watch;
 use engine::base::tr;
 use engine::world::plan::Plan;
+use operate::{
+    Evidence, Gap, HinderedServer, Hindrance, Promotions, Role, Watch, Witness, ask_live,
+};
 
 #[derive(Default)]
 pub(super) struct Unchecked {

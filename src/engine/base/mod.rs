@@ -10,8 +10,6 @@ pub mod dist;
 mod error;
 pub mod escape;
 pub mod excerpt;
-#[cfg(test)]
-pub(crate) mod fuzz;
 pub mod halt;
 pub mod hex;
 mod histogram;
@@ -21,8 +19,6 @@ pub mod lookalike;
 pub mod release;
 pub mod rng;
 mod sparse;
-#[cfg(test)]
-pub mod sweep;
 pub mod time;
 pub mod wording;
 

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use super::NodeLine;
 
 /// The port to which redis-cli connects by default.
-pub(super) const DEFAULT_PORT: u16 = 6379;
+pub const DEFAULT_PORT: u16 = 6379;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Address {

@@ -1,19 +1,18 @@
 //! Parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES,
 //! INFO, SLOTS and SHARDS.
 //!
-//! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes
-//! through `paste` first. Start with [`parse_nodes`], then [`Tokens`] and [`parse_shards`].
+//! They check only the syntax, and read texts of real and simulated servers alike. The tools clean
+//! pasted text first. Start with [`parse_nodes`], then [`Tokens`] and [`parse_shards`].
 
 mod address;
 mod check;
 mod cli;
 mod info;
 mod nodes;
-pub mod paste;
 mod replies;
 mod tokens;
 
-pub use address::{Address, is_loopback};
+pub use address::{Address, DEFAULT_PORT, is_loopback};
 pub use check::{is_check, parse_check};
 pub use cli::parse_cli;
 pub use info::{ClusterInfo, InfoSection, parse_cluster_info, parse_info, subfields};
@@ -59,7 +58,7 @@ pub struct TextError {
 
 impl TextError {
     /// Returns the message for an error in the file `name`.
-    fn in_file(&self, name: &str) -> String {
+    pub fn in_file(&self, name: &str) -> String {
         format!("{name}:{}:{}: {}\n{}", self.line, self.column, self.message, self.excerpt())
     }
 

@@ -13,7 +13,7 @@ const MIN_PAUSE: Duration = Duration::from_micros(500);
 const MAX_OTHER_WORK: f64 = 0.15;
 
 /// Runs a thread on every core for a moment, and returns whether they had to wait for their turn.
-pub(crate) fn is_busy() -> bool {
+pub fn is_busy() -> bool {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let paused: Duration = thread::scope(|scope| {
         let probes = Vec::from_iter((0..cores).map(|_| scope.spawn(time_paused)));

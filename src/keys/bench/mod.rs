@@ -1,15 +1,15 @@
 //! Benchmark of slot functions for `slotscope bench`. `benches/slot` compiles `timing` and
-//! `workload` without the simulator, so they may only use `crate::slot`.
+//! `workload` without the simulator, so they may only use `slot`.
 
 pub(crate) mod machine;
 pub(crate) mod timing;
 mod workload;
 
-use crate::slot::{self, SLOTS};
-use crate::support::report::{Column, Table};
 use engine::base::Error;
 use engine::base::error;
 use engine::base::tr;
+use slot::{self, SLOTS};
+use support::{Column, Table};
 
 pub use timing::{Contender, Effort, Measured};
 pub use workload::{Workload, mixed, workloads};
@@ -31,13 +31,13 @@ fn feature_names(features: &[(&str, bool)]) -> String {
     if names.is_empty() { tr!("none", "无") } else { names.join(" ") }
 }
 
-pub(crate) const BASELINE: &str = "crc16 0.4";
-pub(crate) const BITWISE: &str = "bitwise";
-pub(crate) const SINGLE: &str = "key_slot";
-pub(crate) const BATCH: &str = "key_slots";
+pub const BASELINE: &str = "crc16 0.4";
+pub const BITWISE: &str = "bitwise";
+pub const SINGLE: &str = "key_slot";
+pub const BATCH: &str = "key_slots";
 
 /// Returns the function that textbooks print, with a loop over the bits of each byte.
-pub(crate) fn bitwise() -> Contender<'static> {
+pub fn bitwise() -> Contender<'static> {
     Contender::single(BITWISE, |key| slot::crc16_bitwise(plain_tag(key)) % SLOTS)
 }
 
@@ -99,7 +99,7 @@ pub fn of_kernels(names: &[String]) -> Result<Vec<Contender<'static>>, Error> {
     Ok(all)
 }
 
-pub(crate) fn all_results<'a>(rows: impl IntoIterator<Item = &'a Measured>) -> Table {
+pub fn all_results<'a>(rows: impl IntoIterator<Item = &'a Measured>) -> Table {
     let mut table = Table::new([
         Column::fixed(tr!("keys", "键")),
         Column::right(tr!("mean length", "平均长度")),
@@ -123,8 +123,8 @@ pub(crate) fn all_results<'a>(rows: impl IntoIterator<Item = &'a Measured>) -> T
 
 #[cfg(test)]
 mod tests {
-    use crate::support::report::{Report, Screen};
     use std::time::Duration;
+    use support::{Report, Screen};
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use super::workload::Workload;
-use crate::slot::Keys;
+use slot::Keys;
 
 /// A sample is disturbed if the fixed work took this many times as long as at best.
 const MAX_SLOWDOWN: f64 = 1.08;
@@ -52,10 +52,7 @@ impl<'a> Contender<'a> {
 }
 
 /// Returns the index of a key for which the functions give different results, if there is one.
-pub(crate) fn first_disagreement(
-    workload: &Workload,
-    contenders: &mut [Contender<'_>],
-) -> Option<usize> {
+pub fn first_disagreement(workload: &Workload, contenders: &mut [Contender<'_>]) -> Option<usize> {
     let (first, others) = contenders.split_first_mut()?;
     let mut expected = vec![0; workload.len()];
     first.run(workload, &mut expected);
@@ -93,7 +90,7 @@ impl Measured {
 
 /// A result, and how far it can be trusted.
 #[derive(serde::Serialize)]
-pub(crate) struct Timing {
+pub struct Timing {
     #[serde(flatten)]
     pub measured: Measured,
     /// Half the distance between the quartiles of the time per key, in nanoseconds.
@@ -162,11 +159,7 @@ struct Sample {
 /// Benchmarks all functions on one workload, with the first as the baseline. The functions take
 /// turns in each round. A measurement is discarded if something else ran on the core, because
 /// interference does not slow all functions equally.
-pub(crate) fn time(
-    workload: &Workload,
-    contenders: &mut [Contender<'_>],
-    effort: Effort,
-) -> Vec<Timing> {
+pub fn time(workload: &Workload, contenders: &mut [Contender<'_>], effort: Effort) -> Vec<Timing> {
     let mut out = vec![0; workload.len()];
     let calmest = warm_up();
     let mut all = Vec::new();

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::slot::Keys;
+use slot::Keys;
 
 /// Keys to hash. `bytes` holds the concatenated keys, and `offsets` marks their boundaries.
 pub struct Workload {
@@ -20,12 +20,12 @@ impl Workload {
         workload
     }
 
-    pub(crate) fn push(&mut self, key: &[u8]) {
+    pub fn push(&mut self, key: &[u8]) {
         self.bytes.extend_from_slice(key);
         self.offsets.push(u32::try_from(self.bytes.len()).expect("the keys have less than 4 GiB"));
     }
 
-    pub(crate) fn keys(&self) -> Keys<'_> {
+    pub fn keys(&self) -> Keys<'_> {
         self.keys_in(0..self.len())
     }
 

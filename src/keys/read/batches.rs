@@ -3,7 +3,7 @@
 use memchr::{memchr, memchr_iter};
 
 use super::{KeyCounts, Reading, delimited::Delimiter};
-use crate::slot::{Keys, Load, key_slots};
+use slot::{Keys, Load, key_slots};
 
 /// Number of keys per batch, chosen so that their offsets and slots fit in the L1 cache.
 const BATCH: usize = 1024;

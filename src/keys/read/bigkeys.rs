@@ -5,10 +5,10 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use super::session::on_screen;
 use super::{InputError, KeyCounts, Reading, terminal::MAX_LINE_BYTES};
-use crate::slot::Load;
 use engine::base::tr;
-use engine::redis_output::paste::is_shell_noise;
 use engine::redis_output::unquote;
+use slot::Load;
+use support::paste::is_shell_noise;
 
 /// How the parts of a report begin.
 const HEADINGS: [&str; 3] = ["# Scanning the entire keyspace ", "-------- ", "--- Top "];

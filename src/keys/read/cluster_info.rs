@@ -1,8 +1,8 @@
 //! Assesses how evenly keys are spread across the masters, based on the output of
 //! `redis-cli --cluster info`.
 
-use crate::keys::evenness::{DEFAULT_THRESHOLD, Evenness, Spread};
-use crate::keys::unit::Unit;
+use crate::evenness::{DEFAULT_THRESHOLD, Evenness, Spread};
+use crate::unit::Unit;
 use engine::base::tr;
 
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`

@@ -3,8 +3,8 @@
 use super::feed::KeyFeed;
 use super::long_key::LongKey;
 use super::slot_stats::SlotStats;
-use crate::keys::{odd::OddKeys, tags::TopTags};
-use crate::slot::{Load, TagRule, Tally, key_slot};
+use crate::{odd::OddKeys, tags::TopTags};
+use slot::{Load, TagRule, Tally, key_slot};
 
 /// The load of each slot and tag, and statistics about unusual lines in the list.
 #[derive(Default)]

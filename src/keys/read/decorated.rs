@@ -2,10 +2,10 @@
 //! look the same, so they are hashed as they are, and get a note.
 
 use super::source::is_fence;
-use crate::keys::display_key;
-use crate::support::report::wrap::shorten;
+use crate::display_key;
 use engine::base::tr;
 use engine::params::blank_secrets;
+use support::shorten;
 
 /// Returns a note about decoration in the start of a list.
 pub fn decoration_note(sample: &[u8]) -> Option<String> {

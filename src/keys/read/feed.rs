@@ -3,7 +3,7 @@
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::keys::bench::Workload;
+use crate::bench::Workload;
 
 /// A batch is sent when it has this many bytes or keys. Waking the other thread for each key would
 /// take longer than all the rest.

@@ -4,8 +4,8 @@
 use crc::{CRC_16_XMODEM, Crc, Digest, Table};
 use memchr::memchr;
 
-use crate::keys::tags::MAX_TAG_BYTES;
-use crate::slot::SLOTS;
+use crate::tags::MAX_TAG_BYTES;
+use slot::SLOTS;
 
 static CRC: Crc<u16, Table<16>> = Crc::<u16, Table<16>>::new(&CRC_16_XMODEM);
 
@@ -69,7 +69,7 @@ impl LongKey {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::slot::{TagRule, key_slot};
+    use slot::{TagRule, key_slot};
 
     #[test]
     fn the_slot_does_not_depend_on_where_the_key_is_cut() {

@@ -8,10 +8,10 @@
 use std::io;
 use std::num::NonZeroUsize;
 
-use crate::support::files::table::TableError;
-pub(crate) use counts::KeyCounts;
+pub use counts::KeyCounts;
 use engine::base::tr;
-pub(crate) use feed::KeyFeed;
+pub use feed::KeyFeed;
+use support::table::TableError;
 
 mod array;
 mod batches;

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::io::Read;
 
 use super::{InputError, KeyCounts, Reading};
-use crate::slot::Load;
-use crate::support::report::counted;
 use engine::base::tr;
 use engine::redis::data::files::rdb::{Item, RdbReader};
 use engine::redis::data::files::{FileError, Position};
+use slot::Load;
+use support::counted;
 
 /// Minimum number of bytes per read. The buffer doubles if a value does not fit.
 const BLOCK_BYTES: usize = 1 << 20;

@@ -63,7 +63,7 @@ pub fn count(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputE
         }
     }
     let Some(&OpenList { remaining: left, .. }) = open.last() else { return Ok(counted) };
-    let more = crate::support::report::counted(left, "more element", "个元素");
+    let more = support::counted(left, "more element", "个元素");
     let what =
         tr!("the reply is cut off: {more} should follow", "响应被截断了：后面应当还有 {more}");
     Err(InputError::Syntax { at: reader.offset, what })

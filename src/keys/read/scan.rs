@@ -9,9 +9,9 @@ use super::source::{KeyList, SampleExtent};
 use super::{
     BUFFER_BYTES, InputError, KeyCounts, MAX_KEY_BYTES, Reading, check_length, wrong_file,
 };
-use crate::slot::{SLOTS, key_slot};
 use engine::base::tr;
 use engine::redis_output::{Form, Token, Tokens};
+use slot::{SLOTS, key_slot};
 
 /// The number of keys that SCAN visits for a page by default.
 const DEFAULT_COUNT: usize = 10;

@@ -6,7 +6,7 @@ use super::scan::{lines, number};
 use super::source::{KeyList, SampleExtent, is_fence};
 use super::{InputError, wrong_file};
 use engine::base::tr;
-use engine::redis_output::paste::{Question, is_shell_noise, parse_question, without_colours};
+use support::paste::{Question, is_shell_noise, parse_question, without_colours};
 
 /// The commands whose reply may be a single key.
 const KEY_COMMANDS: [&str; 8] =

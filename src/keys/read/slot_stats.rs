@@ -5,10 +5,10 @@ use std::io::Read;
 
 use super::reply::{Item, items};
 use super::{InputError, KeyCounts, Reading};
-use crate::keys::unit::Unit;
-use crate::slot::{Load, SLOTS, SlotSet, Tally};
-use crate::support::files::too_large;
+use crate::unit::Unit;
 use engine::base::tr;
+use slot::{Load, SLOTS, SlotSet, Tally};
+use support::too_large;
 
 /// All slots take about 5 MiB in the longest form.
 pub const MAX_REPLY_BYTES: u64 = 32 << 20;

@@ -6,12 +6,11 @@ use std::path::Path;
 use encoding_rs::{Encoding, UTF_8};
 
 use super::delimited::Delimiter;
-use crate::support::files::{
-    decode_stream, nul_error, open_input, path_error, table::SAMPLE_BYTES,
-};
 use engine::base::{Error, error, tr};
 use engine::redis_output::MAX_TEXT_BYTES;
-use engine::redis_output::paste::{clean_verbatim, is_shell_noise};
+use support::paste::{clean_verbatim, is_shell_noise};
+use support::table::SAMPLE_BYTES;
+use support::{decode_stream, nul_error, open_input, path_error};
 
 pub type Input = Box<dyn Read + Send>;
 

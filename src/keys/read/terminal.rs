@@ -8,9 +8,9 @@ use super::source::SampleExtent;
 use super::wrong_file::refusal;
 use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use engine::base::tr;
-use engine::redis_output::paste::is_shell_noise;
 use engine::redis_output::{Form, ListKind, Token, Tokens};
 use engine::resp::Value;
+use support::paste::is_shell_noise;
 
 /// Maximum length of a line in bytes.
 pub(super) const MAX_LINE_BYTES: u64 = 16 << 20;

@@ -8,9 +8,9 @@ use super::csv::count_csv;
 use super::delimited::{Delimiter, count_delimited};
 use super::source::KeyList;
 use super::*;
-use crate::keys::tags::CountedTag;
-use crate::slot::{Load, Tally, key_slot};
-use crate::support::fuzz;
+use crate::tags::CountedTag;
+use sampling::fuzz;
+use slot::{Load, Tally, key_slot};
 
 const TWO: Reading = Reading::Counts(NonZeroUsize::new(2).unwrap());
 
@@ -148,7 +148,7 @@ proptest! {
         server in prop::sample::select(&["redis-8.8", "valkey-9.1"]),
         changes in fuzz::changes(),
     ) {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/slot/dumps");
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/inputs/slot/dumps");
         let dump = std::fs::read(format!("{folder}/{server}.rdb")).expect("a dump");
         let keys = |dump: &[u8]| rdb::count(dump, TWO).map(|counts| counts.tally);
         if let Ok(found) = keys(&fuzz::mutate(&dump, &changes)) {

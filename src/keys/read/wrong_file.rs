@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use super::reply::{Item, is_number, items};
 use super::{InputError, cluster_info};
-use crate::keys::display_key;
+use crate::display_key;
 use engine::base::tr;
 use engine::params::{blank_secrets, directive, without_echoed_arguments};
-use engine::redis_output::paste::{Kind, kind};
+use support::paste::{Kind, kind};
 
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 /// The number of lines that decide whether a text is other output of Redis.

@@ -3,17 +3,17 @@
 use std::ops::RangeInclusive;
 
 use super::{MeasuredCost, Tick, recommended_among};
-use crate::lab::binomial::{share_interval, trials_to_rule_out};
+use crate::binomial::{share_interval, trials_to_rule_out};
 use engine::base::Dur;
 
 /// The shortest and the longest timeout that can be measured, in ms.
-pub(crate) const TIMEOUTS: RangeInclusive<u64> = 100..=600_000;
+pub const TIMEOUTS: RangeInclusive<u64> = 100..=600_000;
 /// More trials than this are only run if the user asks for them.
 const MAX_TRIALS: usize = 3000;
 
 /// What a timeout has to achieve.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Goal {
+pub enum Goal {
     /// At most one outage in a hundred is longer than this.
     Outage(Dur),
     /// There are at most this many needless failovers per week.
@@ -70,12 +70,12 @@ impl MeasuredCost {
     }
 
     /// Returns whether the trials show that the timeout meets a goal.
-    pub(crate) fn meets(&self, goal: Goal) -> bool {
+    pub fn meets(&self, goal: Goal) -> bool {
         self.tally(goal).is_met()
     }
 
     /// Returns whether the trials show that the timeout misses a goal.
-    pub(crate) fn misses(&self, goal: Goal) -> bool {
+    pub fn misses(&self, goal: Goal) -> bool {
         self.tally(goal).is_missed()
     }
 
@@ -102,7 +102,7 @@ impl MeasuredCost {
 
 /// Returns the index of the best timeout that [may meet](MeasuredCost::may_meet) a goal: the
 /// longest for a limit of the outage, and otherwise the one with the shortest outage.
-pub(crate) fn best_candidate(measured: &[MeasuredCost], goal: Goal) -> Option<usize> {
+pub fn best_candidate(measured: &[MeasuredCost], goal: Goal) -> Option<usize> {
     let candidates = measured.iter().filter(|m| m.may_meet(goal)).map(|m| &m.cost);
     let best = match goal {
         Goal::Outage(_) => candidates.max_by_key(|cost| cost.timeout)?,
@@ -113,7 +113,7 @@ pub(crate) fn best_candidate(measured: &[MeasuredCost], goal: Goal) -> Option<us
 
 /// Returns the round timeout to measure next in a binary search for the longest one whose outage
 /// stays within `limit`, or `None` if the search is over.
-pub(crate) fn next_timeout(measured: &[MeasuredCost], limit: Dur) -> Option<u64> {
+pub fn next_timeout(measured: &[MeasuredCost], limit: Dur) -> Option<u64> {
     let best = best_candidate(measured, Goal::Outage(limit));
     let good = best.map_or(0, |index| measured[index].cost.timeout);
     let too_long = measured.iter().map(|m| m.cost.timeout).filter(|&ms| ms > good).min();

@@ -23,13 +23,12 @@ use std::sync::Arc;
 
 use super::bounds::{Sample, Value};
 use super::steps::is_fault;
-use crate::scenario::vary::{Setting, vary};
-use crate::scenario::{Directives, Scenario, Source};
 use engine::base::{Dur, Error, error};
 use engine::real_server::Executable;
 use engine::world::plan::{Action, Formation, Plan, Step};
-pub(crate) use goal::{Goal, TIMEOUTS, best_candidate, next_timeout};
+pub use goal::{Goal, TIMEOUTS, best_candidate, next_timeout};
 pub use pauses::Pauses;
+use scenario::{Directives, Scenario, Setting, Source, vary};
 use trials::TimeoutTrials;
 
 /// The outages and needless failovers measured for one timeout value.
@@ -62,7 +61,7 @@ impl Cost {
 
 /// A [`Cost`], with what is known about the runs that did not recover.
 #[derive(Clone, Debug)]
-pub(crate) struct MeasuredCost {
+pub struct MeasuredCost {
     pub cost: Cost,
     pub runs: usize,
     pub not_recovered: usize,
@@ -82,7 +81,7 @@ pub(crate) struct MeasuredCost {
 impl MeasuredCost {
     /// Returns the rate of needless failovers with the digits that the simulated pauses support.
     /// It has more if rounding would move it to the other side of `limit`.
-    pub(crate) fn rounded_failover_rate(&self, limit: f64) -> f64 {
+    pub fn rounded_failover_rate(&self, limit: f64) -> f64 {
         let rate = self.cost.false_per_week;
         let fewest = if self.cost.failovers < 100 { 1 } else { 2 };
         for digits in fewest..=3 {
@@ -95,7 +94,7 @@ impl MeasuredCost {
     }
 
     /// Returns whether no run saw the end of its outage.
-    pub(crate) fn never_recovers(&self) -> bool {
+    pub fn never_recovers(&self) -> bool {
         self.cost.unserved == self.runs
     }
 }
@@ -179,7 +178,7 @@ pub(crate) fn measure_timeouts(
 }
 
 /// Kills the first master if the scenario has no fault of its own. Returns the name of that master.
-pub(crate) fn add_missing_fault(scenario: &mut Scenario) -> Option<String> {
+pub fn add_missing_fault(scenario: &mut Scenario) -> Option<String> {
     if scenario.plan.steps.iter().any(|step| is_fault(&step.action)) {
         return None;
     }

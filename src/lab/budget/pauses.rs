@@ -24,7 +24,7 @@ impl std::str::FromStr for Pauses {
 impl Pauses {
     /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master per week,
     /// then the quantiles of their duration.
-    pub(crate) fn parse(text: &str) -> Result<Pauses, Error> {
+    pub fn parse(text: &str) -> Result<Pauses, Error> {
         let mut words = text.split_whitespace();
         let per_week = match words.next().map(str::parse::<f64>) {
             Some(Ok(count)) if count > 0.0 && count.is_finite() => count,

@@ -1,20 +1,20 @@
 //! Chooses the timeouts to try, and runs their trials.
 
-use crate::support::job::Job;
 use std::sync::Arc;
 
 use serde::Serialize;
 
 use super::{Goal, MeasuredCost, Pauses, Trials, best_candidate, measure_timeouts, next_timeout};
-use crate::scenario::Source;
 use engine::base::{Dur, Error};
 use engine::real_server::Executable;
+use scenario::Source;
+use support::Job;
 
 const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
 
 /// The trials of an interrupted command.
 #[derive(Clone, Copy, Serialize)]
-pub(crate) struct Interruption {
+pub struct Interruption {
     #[serde(rename = "trials")]
     pub planned: u64,
     #[serde(rename = "trials_run")]
@@ -22,7 +22,7 @@ pub(crate) struct Interruption {
 }
 
 /// A search for the timeout that meets a goal.
-pub(crate) struct TimeoutSearch<'a> {
+pub struct TimeoutSearch<'a> {
     pub source: &'a Source,
     pub program: Option<&'a Arc<Executable>>,
     /// Empty for the usual ones.

@@ -4,19 +4,19 @@ use std::sync::Arc;
 
 use super::pauses::{LongPauses, Pauses};
 use super::{Cost, MeasuredCost, Tick, Trials, initial_masters};
-use crate::analysis::account::failovers::{Failovers, TracedRun};
-use crate::lab::binomial::share_interval;
-use crate::lab::bounds::Sample;
-use crate::lab::formed::ClusterCache;
-use crate::lab::measure::{Metrics, measure};
-use crate::lab::metric::{self, Metric};
-use crate::scenario::Scenario;
-use crate::support::parallel::par_map_while;
+use crate::binomial::share_interval;
+use crate::bounds::Sample;
+use crate::formed::ClusterCache;
+use crate::measure::{Metrics, measure};
+use crate::metric::{self, Metric};
+use analysis::{Failovers, TracedRun};
 use engine::base::{Dur, Rng};
 use engine::check::recovery::RunLength;
 use engine::check::{Run, Script};
 use engine::trace::Level;
 use engine::world::plan::{Action, Step};
+use scenario::Scenario;
+use support::par_map_while;
 
 /// The trials of one timeout. Both kinds use consecutive seeds.
 #[derive(Clone, Debug)]

@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{Metrics, ms};
-use crate::analysis::account::failovers::{FailoverRecord, Failovers, TracedRun};
-use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::sentinel::Attempt;
-use crate::analysis::explain::{ExplainedPhase, Failover};
-use crate::lab::metric::Metric;
+use crate::metric::Metric;
+use analysis::sentinel::Attempt;
+use analysis::{ExplainedPhase, Failover, FailoverRecord, Failovers, Recap, TracedRun};
 use engine::base::SimTime;
 use engine::check::recovery::Recovery;
 use engine::service::{Availability, Reason, Span};

@@ -7,9 +7,7 @@ mod protection;
 use std::collections::BTreeMap;
 
 use super::metric::{self, Metric, Unsettled};
-use crate::analysis::account::Account;
-use crate::analysis::explain::experience::{Experience, overload};
-pub use crate::support::metrics::{Metrics, round1};
+use analysis::{Account, Experience, overload};
 use engine::base::Dur;
 use engine::check::ledger::ClientWrites;
 use engine::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
@@ -21,6 +19,7 @@ use failovers::add_failover_times;
 pub use failovers::moments;
 use operations::add_operation_metrics;
 pub(super) use protection::add_protection;
+pub use support::{Metrics, round1};
 
 /// Computes the metrics of a finished run.
 pub fn measure(outcome: &check::Outcome) -> Metrics {

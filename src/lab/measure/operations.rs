@@ -1,8 +1,8 @@
 //! The metrics of the operator's commands.
 
 use super::{Metrics, add_count, add_time};
-use crate::analysis::account::operations::{Operation, Operations};
-use crate::lab::metric::Metric;
+use crate::metric::Metric;
+use analysis::{Operation, Operations};
 use engine::base::Bytes;
 use engine::check::Outcome;
 use engine::world::probe::command_writes::keys_of;

@@ -1,7 +1,7 @@
 //! The question that ends a drill: would the deployment, as it now is, survive the next failure?
 
 use super::{Metrics, add_count};
-use crate::lab::metric::Metric;
+use crate::metric::Metric;
 use engine::rerun::readiness::{Victim, masters, readiness};
 use engine::rerun::{Budget, OneByOne, first_master};
 use engine::service::Service;
@@ -14,7 +14,7 @@ const EVENTS_PER_MASTER: u64 = 20_000_000;
 
 /// Adds the number of masters that cannot fail over or, if there are too many to try them all,
 /// whether any cannot. Real servers cannot be copied to try it.
-pub(in crate::lab) fn add_protection(metrics: &mut Metrics, w: &World, trial: u64) {
+pub(crate) fn add_protection(metrics: &mut Metrics, w: &World, trial: u64) {
     if trial >= ASKED_TRIALS || w.is_real() || w.formed_at.is_none() {
         return;
     }

@@ -4,7 +4,7 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::LazyLock;
 
 use super::{EndDependence, Metric, Unsettled};
-use crate::analysis::explain::Mechanism;
+use analysis::Mechanism;
 use engine::base::{Localized, localized, tr};
 use engine::check::Cause;
 use engine::service::syncs::SyncCause;
@@ -975,7 +975,7 @@ impl Metric {
     }
 
     /// Returns a noun phrase, such as `lost writes of app`.
-    pub(crate) fn label(&self) -> String {
+    pub fn label(&self) -> String {
         match self.definition() {
             Some(known) => (known.label)(&self.placeholder()),
             None => self.name(),

@@ -12,8 +12,8 @@ use engine::base::{Localized, localized};
 use engine::check::recovery::Recovery;
 use engine::service::syncs::SyncCause;
 use engine::trace::phase::{Milestones, Phase};
-pub(crate) use names::{check, unknown_metric_error};
-pub(crate) use values::{family, has_account, has_failover_or_ended_outage, has_recovered};
+pub use names::{check, unknown_metric_error};
+pub use values::{family, has_account, has_failover_or_ended_outage, has_recovered};
 pub(crate) use values::{is_only_unsettled, is_outage_first_failover, never_forms, never_recovers};
 
 /// The time in which an availability is measured, in ms.
@@ -22,7 +22,7 @@ const MONTH: f64 = 30.0 * 86_400_000.0;
 /// A metric, in the order in which reports list them. `definitions.rs` has the name and the meaning
 /// of each. A text in a variant is the value of its name's placeholder, such as a client.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Metric {
+pub enum Metric {
     Outage,
     Downtime,
     Outages,
@@ -125,7 +125,7 @@ pub(crate) enum EndDependence {
 
 impl Metric {
     /// Reads the name under which trials store a metric.
-    pub(crate) fn parse(name: &str) -> Metric {
+    pub fn parse(name: &str) -> Metric {
         let known = match name.split_once(": ") {
             Some((family, argument)) => {
                 let definition = METRICS.iter().find(|known| family_of(known.name) == Some(family));
@@ -152,7 +152,7 @@ impl Metric {
     }
 
     /// Returns the name under which trials store the metric.
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         if let Metric::Later(number, time) = self {
             return format!("#{number} {}", time.name());
         }
@@ -202,7 +202,7 @@ impl Metric {
     }
 
     /// Turns a time of a later failover into that of the first. Returns other metrics as they are.
-    pub(crate) fn in_first_failover(&self) -> &Metric {
+    pub fn in_first_failover(&self) -> &Metric {
         if let Metric::Later(_, time) = self { time } else { self }
     }
 
@@ -223,7 +223,7 @@ impl Metric {
     }
 
     /// Returns whether reports derive the metric for any trials, although none stores it.
-    pub(crate) fn is_derived(&self) -> bool {
+    pub fn is_derived(&self) -> bool {
         matches!(
             self,
             Metric::Failed | Metric::NoRecovery | Metric::Stranded(_) | Metric::DataWiped
@@ -292,7 +292,7 @@ impl Metric {
     }
 
     /// Returns whether the metric only holds the lower bound of another one.
-    pub(crate) fn is_bound(&self) -> bool {
+    pub fn is_bound(&self) -> bool {
         matches!(self, Metric::OutageAtLeast | Metric::GapAtLeast(_)) || self.is_bound_of_account()
     }
 
@@ -319,7 +319,7 @@ impl Metric {
     }
 
     /// Returns whether the metric is about requests, replication or the work of redis-cli.
-    pub(crate) fn is_of_experience(&self) -> bool {
+    pub fn is_of_experience(&self) -> bool {
         (Metric::FailedShare..Metric::BusBytes).contains(self)
     }
 
@@ -341,7 +341,7 @@ impl Metric {
     }
 
     /// Returns whether only trials that [have the account](has_account) can have the metric.
-    pub(crate) fn needs_account(&self) -> bool {
+    pub fn needs_account(&self) -> bool {
         self.is_service_time()
             || self.is_bound_of_account()
             || matches!(self, Metric::Outages | Metric::Stuck(_) | Metric::Unsettled(_))

@@ -2,9 +2,8 @@
 
 use super::definitions::{METRICS, Needs};
 use super::{Metric, Unsettled, phase_keys};
-use crate::analysis::explain::Mechanism;
-use crate::lab::measure::client_groups;
-use crate::scenario::Scenario;
+use crate::measure::client_groups;
+use analysis::Mechanism;
 use engine::base::{Error, error, text, tr};
 use engine::check::invariant::{INVARIANTS, Kind as InvariantKind};
 use engine::check::{self, Cause, Wording};
@@ -12,10 +11,11 @@ use engine::params::{did_you_mean, nearest};
 use engine::redis::tools::clients::ClientSpec;
 use engine::service::syncs::SyncCause;
 use engine::trace::phase::Phase;
+use scenario::Scenario;
 
 impl Metric {
     /// Returns the metric that a name on the command line means.
-    pub(crate) fn from_option(name: &str, has_sentinels: bool) -> Metric {
+    pub fn from_option(name: &str, has_sentinels: bool) -> Metric {
         let incidents = Metric::Incidents(name.into());
         let metric = match name {
             "downtime" => Metric::Downtime,
@@ -46,7 +46,7 @@ impl Metric {
 ///
 /// # Errors
 /// If none can. The message suggests a name, or lists the valid ones.
-pub(crate) fn check<'a>(
+pub fn check<'a>(
     metric: &Metric,
     scenarios: impl IntoIterator<Item = &'a Scenario>,
 ) -> Result<(), Error> {
@@ -78,7 +78,7 @@ pub(crate) fn check<'a>(
 }
 
 /// Returns the error for a metric that is none of the `known` ones.
-pub(crate) fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
+pub fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
     known.retain(|known| !known.is_bound());
     known.sort_by_key(Metric::position);
     let help = hint(metric, &known);

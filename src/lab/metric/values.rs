@@ -1,8 +1,8 @@
 //! Reads the metrics of a trial, and says what they mean if it has not recovered.
 
 use super::{EndDependence, Metric, Unsettled};
-use crate::lab::bounds::Value;
-use crate::lab::measure::Metrics;
+use crate::bounds::Value;
+use crate::measure::Metrics;
 use engine::check::Cause;
 
 impl Metric {
@@ -16,7 +16,7 @@ impl Metric {
         metrics.get(&self.as_stored(metrics).name()).copied().flatten()
     }
 
-    pub(crate) fn is_positive(&self, metrics: &Metrics) -> bool {
+    pub fn is_positive(&self, metrics: &Metrics) -> bool {
         self.get(metrics) > Some(0.0)
     }
 
@@ -133,19 +133,19 @@ fn failover_bound(metrics: &Metrics) -> Option<f64> {
 }
 
 /// Returns a trial's metrics of one variant, such as [`Metric::Stuck`] for each stuck client.
-pub(crate) fn family(metrics: &Metrics, new: fn(String) -> Metric) -> impl Iterator<Item = Metric> {
+pub fn family(metrics: &Metrics, new: fn(String) -> Metric) -> impl Iterator<Item = Metric> {
     let start = new(String::new()).name();
     let names = metrics.range(start.clone()..);
     names.map_while(move |(name, _)| Some(new(name.strip_prefix(&start)?.into())))
 }
 
 /// Returns false for a trial of an earlier release, which only measured failovers.
-pub(crate) fn has_account(metrics: &Metrics) -> bool {
+pub fn has_account(metrics: &Metrics) -> bool {
     Metric::Outage.is_in(metrics)
 }
 
 /// Returns false if the trial ended before the deployment had recovered.
-pub(crate) fn has_recovered(metrics: &Metrics) -> bool {
+pub fn has_recovered(metrics: &Metrics) -> bool {
     Metric::Recovered.get(metrics) != Some(0.0)
 }
 
@@ -169,7 +169,7 @@ pub(crate) fn is_only_unsettled(metrics: &Metrics) -> bool {
 }
 
 /// Returns whether a trial had a failover, or an outage that ended without one.
-pub(crate) fn has_failover_or_ended_outage(metrics: &Metrics) -> bool {
+pub fn has_failover_or_ended_outage(metrics: &Metrics) -> bool {
     Metric::Failovers.is_positive(metrics) || Metric::Outage.is_positive(metrics)
 }
 

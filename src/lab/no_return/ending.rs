@@ -2,9 +2,9 @@
 
 use std::{fmt, str::FromStr};
 
-use crate::lab::bounds::Value;
-use crate::lab::measure::measure;
-use crate::lab::metric::Metric;
+use crate::bounds::Value;
+use crate::measure::measure;
+use crate::metric::Metric;
 use engine::base::{Error, error, text, tr};
 use engine::check::invariant::violable;
 use engine::check::{InvariantStatus, Outcome};
@@ -80,7 +80,7 @@ impl FromStr for Ending {
 }
 
 impl Ending {
-    pub(crate) fn parse(text: &str) -> Result<Ending, Error> {
+    pub fn parse(text: &str) -> Result<Ending, Error> {
         let bad = || {
             error!("`{text}` is not a valid outcome", "`{text}` 不是有效的结果").with_help(text!(
                 "write, for example, `n_writes_lost > 0`, `won never` or `breaks views-converge`",

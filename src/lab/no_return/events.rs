@@ -45,7 +45,7 @@ fn trace_between(question: &Question<'_>, before: &Moment, after: &Moment) -> (W
 
 /// Returns the events of a leap for people, in the current language. Only the most important kind
 /// is kept: headlines, or else decisions of nodes, or else packets.
-pub(crate) fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named> {
+pub fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named> {
     let (w, mut events) = trace_between(question, &leap.before, &leap.after);
     // A gradual change spans too many details for any of them to matter.
     let best = if leap.is_sudden() {

@@ -18,23 +18,23 @@ use serde::Serialize;
 use super::binomial::share_interval;
 use super::formed::ClusterCache;
 use super::metric::{self, Metric};
-use crate::scenario::Scenario;
-use crate::support::parallel::par_map_while;
 pub use ending::{Ending, Operator};
 use engine::base::{Dur, Error, Lang, error, listed, text, tr};
 use engine::check::recovery::RunLength;
 use engine::check::{InvariantStatus, Outcome, Run, Violation};
 use events::headline_events;
-pub(crate) use events::turning_events;
+pub use events::turning_events;
+use scenario::Scenario;
 use search::BranchSearch;
+use support::par_map_while;
 
 /// The number of seeds that are tried if a run does not have the requested outcome.
 const SEEDS_TRIED: usize = 100;
 /// The outcome counts as certain once its probability reaches this value and never falls below it
 /// again.
-pub(crate) const CERTAIN: f64 = 0.95;
+pub const CERTAIN: f64 = 0.95;
 /// Bisection stops once the interval is this short.
-pub(crate) const CLOSE: Dur = Dur::ms(1);
+pub const CLOSE: Dur = Dur::ms(1);
 
 /// The parameters of a point-of-no-return search: the run, the outcome to explain, and how many
 /// branches to simulate.
@@ -87,7 +87,7 @@ pub struct Named {
 
 impl Named {
     /// Returns the description with its subject.
-    pub(crate) fn sentence(&self) -> String {
+    pub fn sentence(&self) -> String {
         if self.host == "world" {
             self.text.clone()
         } else {
@@ -112,7 +112,7 @@ pub struct Leap {
 
 impl Leap {
     /// Returns whether the search has narrowed the change down to a single instant.
-    pub(crate) fn is_sudden(&self) -> bool {
+    pub fn is_sudden(&self) -> bool {
         self.after.at_us - self.before.at_us <= CLOSE.0
     }
 }
@@ -139,17 +139,17 @@ pub struct Answer {
 
 /// The branches from one point in time that ended too early.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Unfinished {
+pub struct Unfinished {
     pub not_recovered: u32,
     /// The number that could still go either way. They are not part of [`Moment::so`].
     pub undecided: u32,
 }
 
 /// The unfinished branches of each branch point, by [`Moment::at_us`].
-pub(crate) type UnfinishedAt = BTreeMap<u64, Unfinished>;
+pub type UnfinishedAt = BTreeMap<u64, Unfinished>;
 
 /// An answer, and what else its report needs.
-pub(crate) struct Examined {
+pub struct Examined {
     pub answer: Answer,
     pub unfinished: UnfinishedAt,
     /// How the run violates the invariant, if the question is about one.
@@ -173,7 +173,7 @@ pub struct Stopped {
 /// # Errors
 /// If the deployment never forms, if the scenario has no such metric, or if the run does not have
 /// the requested outcome. In the last case, the message lists seeds that have it.
-pub(crate) fn examine_runs_of_length(
+pub fn examine_runs_of_length(
     question: &Question<'_>,
     length: RunLength,
     go: &(dyn Fn(u64) -> bool + Sync),
@@ -318,7 +318,6 @@ mod tests {
     use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 
     use super::*;
-    use crate::scenario;
     use engine::trace::Level;
 
     fn examine(

@@ -2,12 +2,12 @@
 
 use super::events::{MAX_NAMED_EVENTS, packets};
 use super::{CERTAIN, Leap, Moment, Named, Question, Unfinished, UnfinishedAt};
-use crate::lab::stats::fisher_exact;
-use crate::support::parallel::par_map_while;
+use crate::stats::fisher_exact;
 use engine::base::Dur;
 use engine::check::Run;
 use engine::check::recovery::{Recovery, RunLength, recovery};
 use engine::rerun::continue_run;
+use support::par_map_while;
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
 const MIN_LEAP_PERCENT: u32 = 20;

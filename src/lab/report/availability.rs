@@ -6,9 +6,9 @@ use super::phrases::situation;
 use super::scorecard::{Row, Side};
 use super::sheets::Sheet;
 use super::{Scale, study::Study, verdict::trials};
-use crate::lab::metric::Metric;
-use crate::support::report::grouped;
+use crate::metric::Metric;
 use engine::base::tr;
+use support::grouped;
 
 /// Returns the number of incidents like those of a side that fit into `allowed` ms. It is infinite
 /// without downtime, and `None` if an incident can last for ever.

@@ -2,7 +2,7 @@
 
 use super::scorecard::MIN_PAIRS;
 use super::{phrases::scoped, study::Study, verdict::trials};
-use crate::lab::metric::{self, Metric};
+use crate::metric::{self, Metric};
 use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::BlindSpot;

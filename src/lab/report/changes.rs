@@ -4,16 +4,16 @@ use super::experiment::Results;
 use super::rows::TrialRow;
 use super::scorecard::{self, Row};
 use super::study::Study;
-use crate::lab::experiment::Grid;
-use crate::lab::provenance::Provenance;
-use crate::lab::remaining::RESAMPLES;
+use crate::experiment::Grid;
+use crate::provenance::Provenance;
+use crate::remaining::RESAMPLES;
 use engine::base::tr;
 
 const MAX_LINES: usize = 6;
 
 /// Returns a line for each harm that has another typical figure, the worst first. `trials` has the
 /// stored ones, and then the new ones.
-pub(crate) fn changed_figures(
+pub fn changed_figures(
     grid: &Grid,
     provenance: &Provenance,
     trials: [&[TrialRow]; 2],

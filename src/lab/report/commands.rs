@@ -1,12 +1,12 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
-use crate::lab::experiment::{Grid, SCENARIO, SERVER, Sweep, VERSION_OPTION, load};
-use crate::lab::metric::Metric;
-use crate::lab::provenance::Provenance;
-use crate::scenario::vary::effect::{Variant, effective};
-use crate::scenario::{Directives, path_in_command, vary::Setting};
-use crate::support::files::shell_quote;
+use crate::experiment::{Grid, SCENARIO, SERVER, Sweep, VERSION_OPTION, load};
+use crate::metric::Metric;
+use crate::provenance::Provenance;
+use scenario::effect::{Variant, effective};
+use scenario::{Directives, Setting, path_in_command};
+use support::shell_quote;
 
 impl Provenance {
     /// Returns the command that repeats the experiment.

@@ -8,11 +8,11 @@ use super::availability::IncidentAllowance;
 use super::phrases::{contrast, failed_command, harms_of, overload, summary, unreadable_dump};
 use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
 use super::{blind_spots, no_effect, study::Study};
-use crate::lab::metric::Metric;
-use crate::scenario::{faults::FAULT, vary::Setting};
-use crate::support::report::counted;
+use crate::metric::Metric;
 use engine::base::{listed, tr};
 use engine::rerun::{BlindSpot, Evidence, drills::StandardFault};
+use scenario::{FAULT, Setting};
+use support::counted;
 
 /// The number of equally good variants that a sentence names.
 const MAX_NAMES: usize = 3;

@@ -1,16 +1,16 @@
 //! The trials of an experiment as CSV, with the columns that grouping and averaging need.
 
-use crate::lab::bounds::Value;
+use crate::bounds::Value;
 use std::io::{self, Write};
 
 use super::rows::{TrialRow, write_csv_with};
 use super::study::Study;
-use crate::lab::metric::{self, Metric};
+use crate::metric::{self, Metric};
 use engine::check::Cause;
 
 const COLUMNS: [&str; 4] = ["no_recovery", "capped_outage", "release", "model"];
 
-pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
+pub fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
     let grid = study.results.grid;
     let rows = &study.results.rows;
     let absent_causes = absent_causes(rows);

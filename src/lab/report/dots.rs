@@ -7,12 +7,12 @@ use super::format::capitalised;
 use super::scorecard::{Amount, Finding, Row, Side, Strength};
 use super::statistic::Measure;
 use super::{Scale, blind_spots, plots, study::Study};
-use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::metric::Metric;
-use crate::support::report::grouped;
+use crate::binomial::{CONFIDENCE, quantile_ranks};
+use crate::bounds::{Sample, Value};
+use crate::metric::Metric;
 use engine::base::tr;
 use engine::rerun::Evidence;
+use support::grouped;
 
 pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let sides = &sentence.exhibits[0].row.sides;

@@ -1,33 +1,32 @@
 //! The results of an experiment: its trials and their statistics.
 
-use crate::lab::samples::samples;
+use crate::samples::samples;
 use std::collections::BTreeSet;
 
 use super::rows::{SummaryTable, TrialRow};
 use super::study::{Study, paired, trials_by_point};
 use super::{terminal, verdict};
-use crate::lab::bounds::Sample;
-use crate::lab::experiment::{Grid, Point, Shard};
-use crate::lab::metric::{self, Metric};
-use crate::lab::remaining::Progress;
-use crate::lab::samples::Samples;
-use crate::lab::stats::Bootstrap;
-use crate::support::parallel::par_filter_map;
-use crate::support::report::{Detail, Report, Screen};
+use crate::bounds::Sample;
+use crate::experiment::{Grid, Point, Shard};
+use crate::metric::{self, Metric};
+use crate::remaining::Progress;
+use crate::samples::Samples;
+use crate::stats::Bootstrap;
 use engine::base::{Lang, tr};
+use support::{Detail, Report, Screen, par_filter_map};
 
 /// The results of an experiment.
 #[derive(Debug)]
 pub struct Results<'a> {
-    pub(crate) grid: &'a Grid,
+    pub grid: &'a Grid,
     /// Sorted by point, then by trial.
-    pub(crate) rows: Vec<TrialRow>,
+    pub rows: Vec<TrialRow>,
     /// The measured values. Trials that have not recovered lack some.
     pub(crate) samples: Samples,
     /// The statistics of all trials, including those that have not recovered.
     pub summary: SummaryTable,
     /// Warnings for readers of the report.
-    pub(crate) notes: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 impl<'a> Results<'a> {
@@ -90,7 +89,7 @@ impl<'a> Results<'a> {
 /// Older versions did not record whether a trial recovered. Marks their trials as not recovered if
 /// a failover was left unfinished, or is missing although other trials have one. Returns the number
 /// of such trials.
-pub(crate) fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
+pub fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
     let has_outage = |row: &TrialRow| {
         Metric::SlotsServed.get(&row.metrics).or(Metric::NewMaster.get(&row.metrics)).is_some()
     };
@@ -108,7 +107,7 @@ pub(crate) fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
 
 /// Returns what a report must say about trials of earlier releases. [`mark_older_trials`] has
 /// `marked` some of them.
-pub(crate) fn older_trials_notes(rows: &[TrialRow], marked: usize) -> Vec<String> {
+pub fn older_trials_notes(rows: &[TrialRow], marked: usize) -> Vec<String> {
     missing_outage_note(rows).into_iter().chain(unfinished_trials_note(marked)).collect()
 }
 
@@ -137,7 +136,7 @@ fn unfinished_trials_note(marked: usize) -> Option<String> {
     })
 }
 
-pub(crate) fn full_text(study: &Study<'_>) -> String {
+pub fn full_text(study: &Study<'_>) -> String {
     let mut report = Report::new(Detail::Full);
     terminal::describe(&mut report, study);
     report.render(Screen::PLAIN)
@@ -146,9 +145,9 @@ pub(crate) fn full_text(study: &Study<'_>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::experiment::{FORMAT, Identity};
-    use crate::lab::provenance::Provenance;
-    use crate::lab::report::html;
+    use crate::experiment::{FORMAT, Identity};
+    use crate::provenance::Provenance;
+    use crate::report::html;
 
     fn with_study(
         results: &Results<'_>,

@@ -1,12 +1,12 @@
 //! Formats measurements, some of which are only lower bounds.
 
-use crate::lab::bounds::Value;
-use crate::support::report::{bytes, fine_percent, grouped, percent};
+use crate::bounds::Value;
 use engine::base::Dur;
+use support::{bytes, fine_percent, grouped, percent};
 
 /// What a number measures. This decides how it is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scale {
+pub enum Scale {
     /// Milliseconds: `8.41 s`.
     Time,
     /// A count, a mean of counts, or a rate: `0.25`, `1,144`.
@@ -28,11 +28,11 @@ impl Scale {
     }
 
     /// Writes a statistic, or `-` if there is none.
-    pub(crate) fn cell(self, value: Option<Value>) -> String {
+    pub fn cell(self, value: Option<Value>) -> String {
         value.map_or("-".into(), |value| self.value(value))
     }
 
-    pub(crate) fn exact(self, x: f64) -> String {
+    pub fn exact(self, x: f64) -> String {
         let sign = if x < 0.0 { "-" } else { "" };
         let size = x.abs();
         let digits = match self {
@@ -50,7 +50,7 @@ impl Scale {
 
 /// Formats a number with up to two decimal places below 10, one below 99,999, and none above that.
 /// The result fits in 8 characters for numbers from -9,999,999 to 99,999,999.
-pub(crate) fn number(x: f64) -> String {
+pub fn number(x: f64) -> String {
     let rounded = (x * 10.0).round() / 10.0;
     let finer = (x * 100.0).round() / 100.0;
     if finer == 0.0 {
@@ -70,7 +70,7 @@ pub(super) fn capitalised(text: &str) -> String {
 }
 
 /// Makes a name safe to print, and truncates it to `width` characters.
-pub(crate) fn name(text: &str, width: usize) -> String {
+pub fn name(text: &str, width: usize) -> String {
     let mut shown: Vec<char> = text.chars().map(|c| if c.is_control() { '?' } else { c }).collect();
     if shown.len() > width {
         shown.truncate(width - 1);

@@ -2,14 +2,14 @@
 
 use super::study::Study;
 use super::{Scale, blind_spots};
-use crate::lab::metric::{self, Metric};
-use crate::scenario::faults::{FAULT, POOL_NAME};
-use crate::support::gate::{Gate, GateLimit};
+use crate::metric::{self, Metric};
 use engine::base::tr;
 use engine::rerun::BlindSpot;
+use scenario::{FAULT, POOL_NAME};
+use support::{Gate, GateLimit};
 
 /// Says why an experiment does not meet a condition, if it does not. It only passes on evidence.
-pub(crate) fn objection(study: &Study<'_>, gate: &Gate) -> Option<String> {
+pub fn objection(study: &Study<'_>, gate: &Gate) -> Option<String> {
     let mut points = study.points();
     // Of several files, the first is the one to be replaced.
     if study.results.grid.scenario_count() > 1 {

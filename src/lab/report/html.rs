@@ -10,16 +10,15 @@ use super::study::Study;
 use super::terminal::{ReplayHint, VARIANTS, all_metrics_heading, worst_trial};
 use super::verdict::{self, Failures};
 use super::{availability, format::capitalised, plots, scorecard};
-use crate::lab::metric::Metric;
-use crate::support::files::printable;
-use crate::support::report::Tone;
+use crate::metric::Metric;
 use engine::base::{Lang, tr};
+use support::{Tone, printable};
 
 const STYLE: &str = include_str!("report.css");
 /// The length of the scorecard at the top of the page. If that is not all, the rest follows later.
 const SCORECARD_LINES: usize = 30;
 
-pub(crate) fn render(study: &Study<'_>) -> String {
+pub fn render(study: &Study<'_>) -> String {
     let conclusion = Conclusion::of(study);
     let mut page = HtmlReport::default();
     let failures = Failures::of(study);

@@ -10,10 +10,10 @@ use super::origin::Origin;
 use super::rows::{TrialRow, write_json_with_extra_fields};
 use super::scorecard::{Row, Side, Verdict};
 use super::study::{Study, paired};
-use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::metric::Metric;
-use crate::lab::stats::Summary;
+use crate::binomial::{CONFIDENCE, quantile_ranks};
+use crate::bounds::{Sample, Value};
+use crate::metric::Metric;
+use crate::stats::Summary;
 use engine::rerun::Evidence;
 
 /// The statistics of one metric at one point. Those that are not exact are null.
@@ -96,7 +96,7 @@ impl<'a> Score<'a> {
 ///
 /// # Errors
 /// If writing fails.
-pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
+pub fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
     let results = study.results;
     let mut points = BTreeMap::new();
     for (p, point) in results.grid.points.iter().enumerate() {

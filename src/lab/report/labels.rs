@@ -3,15 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::study::Study;
-use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
-use crate::lab::metric::Metric;
-use crate::lab::provenance::Provenance;
-use crate::scenario::vary::Setting;
-use crate::scenario::{faults::FAULT, has_steps};
-use crate::support::report::counted;
-use crate::support::report::wrap::{shorten, width};
+use crate::experiment::{Grid, SCENARIO, Sweep, load};
+use crate::metric::Metric;
+use crate::provenance::Provenance;
 use engine::base::{Lang, tr};
 use engine::world::plan::Action;
+use scenario::{FAULT, Setting, has_steps};
+use support::{counted, shorten, width};
 
 /// The number of columns that a value of a sweep may take in a label.
 const MAX_VALUE: usize = 40;

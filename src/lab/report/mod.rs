@@ -42,13 +42,13 @@ use std::io::Write;
 
 use serde::Serialize;
 
-pub(crate) use format::{Scale, name, number};
+pub use format::{Scale, name, number};
 
 /// Formats a value as indented JSON.
 ///
 /// # Errors
 /// If a map has keys that aren't strings.
-pub(crate) fn pretty(value: &impl Serialize) -> serde_json::Result<String> {
+pub fn pretty(value: &impl Serialize) -> serde_json::Result<String> {
     let mut out = Vec::new();
     serde_json::to_writer_pretty(&mut out as &mut dyn Write, value)?;
     out.push(b'\n');

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use super::{rows::TrialRow, study::Study};
-use crate::lab::experiment::{SCENARIO, SERVER};
-use crate::scenario::{faults::FAULT, vary::dormant};
+use crate::experiment::{SCENARIO, SERVER};
 use engine::base::tr;
 use engine::rerun::BlindSpot;
+use scenario::{FAULT, dormant};
 
 /// Names the settings without effect. `None` if there are none.
-pub(crate) fn sentences(study: &Study<'_>) -> Option<String> {
+pub fn sentences(study: &Study<'_>) -> Option<String> {
     let mut sentences = Vec::new();
     let mut dormant = study.variants.dormant.clone();
     for key in idle_sweeps(study) {

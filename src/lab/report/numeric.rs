@@ -1,8 +1,8 @@
 //! Sweeps whose values are all numbers of one kind, and so can be the axis of a chart.
 
 use super::{Scale, chart::Axis, study::Study};
-use crate::lab::experiment::SCENARIO;
-use crate::scenario::vary::Setting;
+use crate::experiment::SCENARIO;
+use scenario::Setting;
 
 /// Values that are closer than this share of their range crowd an axis.
 const CLOSEST: f64 = 0.05;

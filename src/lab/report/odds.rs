@@ -2,11 +2,11 @@
 
 use super::Scale;
 use super::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
-use crate::lab::bounds::Value;
-use crate::lab::no_return::{Answer, Moment};
+use crate::bounds::Value;
+use crate::no_return::{Answer, Moment};
 use engine::base::tr;
 
-pub(crate) fn chart(title: String, subtitle: String, answer: &Answer) -> Chart {
+pub fn chart(title: String, subtitle: String, answer: &Answer) -> Chart {
     let ms = |m: &Moment| m.at_us as f64 / 1000.0;
     let point = |m: &Moment| {
         let value = Value::Exact(m.share());

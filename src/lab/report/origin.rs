@@ -6,7 +6,7 @@ use super::study::Study;
 use engine::base::tr;
 
 #[derive(Serialize)]
-pub(crate) struct Origin {
+pub struct Origin {
     /// The release of Slotscope that ran the trials; null if they were stored before 0.1.7.
     pub release: Option<String>,
     /// The version of its model.

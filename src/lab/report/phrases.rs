@@ -5,13 +5,13 @@ use super::format::capitalised;
 use super::scorecard::{self, Finding, Role, Row, Side};
 use super::statistic::Measure;
 use super::{blind_spots, study::Study, verdict::trials};
-use crate::lab::bounds::Value;
-use crate::lab::metric::Metric;
-use crate::support::report::{counted, grouped};
+use crate::bounds::Value;
+use crate::metric::Metric;
 use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::drills::StandardFault;
 use engine::rerun::{BlindSpot, Evidence};
+use support::{counted, grouped};
 
 /// Says where something was seen: `with after.toml, when a master is killed`.
 pub(super) fn situation(row: &Row, variant: &str) -> String {

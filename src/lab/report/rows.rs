@@ -12,15 +12,14 @@ use serde::{Deserialize, Serialize};
 
 use super::sheets::{all_statistics, statistics_sheet};
 use super::{Scale, verdict::trials};
-use crate::lab::bounds::Value;
-use crate::lab::metric::{self, Metric};
-use crate::lab::remaining::Progress;
-use crate::lab::samples::{Samples, Unit, VariantSamples};
-use crate::lab::stats::{Bootstrap, Summary};
-use crate::support::files::table::write_row;
-use crate::support::parallel::par_filter_map;
-use crate::support::report::{Report, Tone};
+use crate::bounds::Value;
+use crate::metric::{self, Metric};
+use crate::remaining::Progress;
+use crate::samples::{Samples, Unit, VariantSamples};
+use crate::stats::{Bootstrap, Summary};
 use engine::base::tr;
+use support::table::write_row;
+use support::{Report, Tone, par_filter_map};
 
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -242,7 +241,7 @@ pub(super) fn write_csv_with(
     table.flush()
 }
 
-pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &SummaryTable) {
+pub fn describe_summary(report: &mut Report, samples: &Samples, table: &SummaryTable) {
     for (variant, metrics) in table {
         let Some(variant_samples) = samples.variants.get(variant) else { continue };
         let count = variant_samples.trials;
@@ -267,14 +266,14 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
 }
 
 /// Puts an apostrophe before a text that a spreadsheet would evaluate as a formula.
-pub(crate) fn without_formula(text: &str) -> Cow<'_, str> {
+pub fn without_formula(text: &str) -> Cow<'_, str> {
     if text.starts_with(['=', '+', '-', '@']) { format!("'{text}").into() } else { text.into() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::support::report::Screen;
+    use support::Screen;
 
     fn rows() -> Vec<TrialRow> {
         let row = |trial, won: Option<f64>, extra: &[(&str, f64)]| TrialRow {

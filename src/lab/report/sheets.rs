@@ -2,13 +2,13 @@
 
 use super::scorecard::{Role, Row};
 use super::{Scale, study::Study, verdict::trials};
-use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::metric::{self, EndDependence, Metric};
-use crate::lab::stats::{Interval, Summary};
-use crate::support::report::{Cell, Column, DEFAULT_WIDTH, Table, Tone, grouped, wrap::width};
+use crate::binomial::{CONFIDENCE, quantile_ranks};
+use crate::bounds::{Sample, Value};
+use crate::metric::{self, EndDependence, Metric};
+use crate::stats::{Interval, Summary};
 use engine::base::{Lang, tr};
 use engine::trace::phase::Phase;
+use support::{Cell, Column, DEFAULT_WIDTH, Table, Tone, grouped, width};
 
 /// The width to which words are wrapped, so that a remark stays beside its numbers.
 const NARROW: usize = 12;
@@ -16,7 +16,7 @@ const NARROW: usize = 12;
 const GAP: usize = 2;
 
 /// A table whose first columns are labels, and whose others are numbers.
-pub(crate) struct Sheet {
+pub struct Sheet {
     pub titles: Vec<String>,
     pub labels: usize,
     pub rows: Vec<Vec<String>>,

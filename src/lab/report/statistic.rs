@@ -1,7 +1,7 @@
 //! Chooses the figures that describe the trials of a variant.
 
 use super::scorecard::{Finding, Row, Side, Strength};
-use crate::lab::bounds::NOTICEABLE;
+use crate::bounds::NOTICEABLE;
 
 /// The figure by which two sides are told apart. The sentence and the chart show the same one.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -7,15 +7,15 @@ use super::labels::{ScenarioTexts, sweep_values};
 use super::rows::TrialRow;
 use super::scorecard::{Case, Role, Row, Scorecard};
 use super::variants::Variants;
-use crate::lab::bounds::{PairedDifferences, Sample, Value};
-use crate::lab::metric::{EndDependence, Metric};
-use crate::lab::{provenance::Provenance, releases};
-use crate::scenario::vary::run_length;
+use crate::bounds::{PairedDifferences, Sample, Value};
+use crate::metric::{EndDependence, Metric};
+use crate::{provenance::Provenance, releases};
 use engine::check::recovery::RunLength;
 use engine::rerun::BlindSpot;
 use engine::rerun::drills::{NO_FAULT, StandardFault};
+use scenario::run_length;
 
-pub(crate) struct Study<'a> {
+pub struct Study<'a> {
     pub results: &'a Results<'a>,
     pub provenance: &'a Provenance,
     /// The metrics of `--metric`.

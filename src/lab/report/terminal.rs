@@ -9,10 +9,10 @@ use super::sheets::{self, Sheet};
 use super::study::Study;
 use super::verdict::{self, Failures, trials};
 use super::{availability, course, format::capitalised};
-use crate::lab::metric::{EndDependence, Metric};
-use crate::support::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
+use crate::metric::{EndDependence, Metric};
 use engine::base::tr;
 use engine::rerun::BlindSpot;
+use support::{DEFAULT_WIDTH, Report, Tone, counted, wrap};
 
 /// The number of lines with which a report begins.
 const ANSWER_LINES: usize = 3;
@@ -22,7 +22,7 @@ const REASONS: usize = 3;
 /// The number of variants whose other metrics `-v` lists.
 pub(super) const VARIANTS: usize = 12;
 
-pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
+pub fn describe(report: &mut Report, study: &Study<'_>) {
     let conclusion = Conclusion::of(study);
     let failures = Failures::of(study);
     // The line on failures takes the place of one line of the conclusion.
@@ -249,7 +249,7 @@ impl WorstTrial<'_> {
 }
 
 /// Returns the point and the seed of the trial that a report suggests replaying.
-pub(crate) fn suggested_trial(study: &Study<'_>) -> Option<(usize, u64)> {
+pub fn suggested_trial(study: &Study<'_>) -> Option<(usize, u64)> {
     match trial_with_worst_harm(study, &Conclusion::of(study)) {
         Some(worst) => Some((worst.point, worst.seed(study))),
         None => first_failed_trial(study),

@@ -7,9 +7,9 @@ use serde::ser::{Serialize, SerializeMap, Serializer};
 
 use super::csv::{absent_causes, capped_downtime, longest_time};
 use super::rows::TrialRow;
-use crate::lab::grid::Grid;
-use crate::lab::metric::{self, Metric, identifier};
-use crate::scenario::vary::Setting;
+use crate::grid::Grid;
+use crate::metric::{self, Metric, identifier};
+use scenario::Setting;
 
 /// One trial. It is serialised as one flat object, like a line of `slotscope lab --format rows`.
 #[derive(Clone, Debug, PartialEq)]
@@ -75,7 +75,7 @@ impl ColumnNames {
 }
 
 /// Returns a row for each trial. All have the same columns.
-pub(crate) fn rows<'a>(grid: &'a Grid, trials: &'a [TrialRow]) -> impl Iterator<Item = Row> + 'a {
+pub fn rows<'a>(grid: &'a Grid, trials: &'a [TrialRow]) -> impl Iterator<Item = Row> + 'a {
     let stored = BTreeSet::from_iter(trials.iter().flat_map(|trial| trial.metrics.keys()));
     let mut metrics = Vec::from_iter(stored.into_iter().map(|name| Metric::parse(name)));
     metrics.extend(absent_causes(trials));

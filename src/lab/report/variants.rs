@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use toml::Value;
 
-use crate::lab::experiment::{Grid, load};
-use crate::lab::provenance::Provenance;
-use crate::scenario::vary::{Setting, dormant::switched_off};
-use crate::scenario::versions::{deployment_summary, version_names};
-use crate::scenario::{self, faults::FAULT};
-use crate::support::report::abbreviated_names;
+use crate::experiment::{Grid, load};
+use crate::provenance::Provenance;
 use engine::base::{listed, tr};
 use engine::params::{Risk, ignored_setting, risk_of};
+use scenario::dormant::switched_off;
+use scenario::{FAULT, Setting, deployment_summary, version_names};
+use support::abbreviated_names;
 
 /// More variants are not loaded again for a report.
 const MAX_VARIANTS: usize = 200;

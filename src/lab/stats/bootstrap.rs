@@ -3,9 +3,9 @@
 use serde::Serialize;
 
 use super::{Interval, quantile, sorted};
-use crate::support::quantiles::{Position, position};
 use engine::base::Rng;
 use engine::base::rng::{Counter, scale};
+use support::{Position, position};
 
 /// A deterministic bootstrap. The same seed, name and values give the same interval on every
 /// machine.
@@ -30,7 +30,7 @@ impl Bootstrap {
     ///
     /// If either sample has fewer than 11 values, the interval is too narrow. Use
     /// [`Bootstrap::pooled_band`] instead.
-    pub(crate) fn median_difference(
+    pub fn median_difference(
         &self,
         name: &str,
         a: &[f64],
@@ -47,13 +47,7 @@ impl Bootstrap {
     /// to maximum covers it only with probability `1 - 2^(1-n)`, which is one half for two values.
     /// The pooled band instead tells whether such a difference is unusual between samples of these
     /// sizes.
-    pub(crate) fn pooled_band(
-        &self,
-        name: &str,
-        a: &[f64],
-        b: &[f64],
-        level: f64,
-    ) -> Option<Interval> {
+    pub fn pooled_band(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
         let pooled = sorted(&[a, b].concat());
         let like = |side: &[f64]| Population { values: &pooled, draws: side.len() };
         self.differences(name, like(a), like(b), level)

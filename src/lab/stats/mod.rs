@@ -13,9 +13,9 @@ pub(crate) mod significance;
 use serde::Serialize;
 
 use super::binomial::{quantile_ranks, share_interval};
-pub(crate) use crate::support::quantiles::{quantile, sorted};
 pub use bootstrap::Bootstrap;
-pub(crate) use significance::{fisher_exact, holm, ks_two_sample};
+pub use significance::{fisher_exact, holm, ks_two_sample};
+pub use support::{quantile, sorted};
 
 /// A closed interval, in the unit of the values.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]

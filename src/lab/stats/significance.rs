@@ -170,7 +170,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::lab::stats::tests::near;
+    use crate::stats::tests::near;
 
     #[test]
     fn ks_matches_published_values() {

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use super::{
     Duplicates, Stored, control_group_note, deduplicate, mixed_note, trial_file, trial_files,
 };
-use crate::lab::differences::Differences;
-use crate::lab::earlier_rules::has_faults_in_control_group;
-use crate::lab::experiment::{Identity, Shard};
-use crate::lab::journal::JournalLines;
-use crate::lab::provenance::{MODEL, Provenance};
-use crate::lab::report::rows::TrialRow;
-use crate::scenario::Secrets;
+use crate::differences::Differences;
+use crate::earlier_rules::has_faults_in_control_group;
+use crate::experiment::{Identity, Shard};
+use crate::journal::JournalLines;
+use crate::provenance::{MODEL, Provenance};
+use crate::report::rows::TrialRow;
 use engine::base::{Error, error, text, tr};
+use scenario::Secrets;
 
 /// The results of an experiment, merged from several folders.
 #[derive(Debug)]
@@ -23,11 +23,11 @@ pub struct Merged {
     pub rows: Vec<TrialRow>,
     /// Warnings about the folders.
     pub notes: Vec<String>,
-    pub(crate) provenance: Provenance,
+    pub provenance: Provenance,
     /// Whether the experiment was run in several shards.
-    pub(crate) is_sharded: bool,
+    pub is_sharded: bool,
     /// A folder that mixes two experiments, if there is one.
-    pub(crate) mixed_dir: Option<PathBuf>,
+    pub mixed_dir: Option<PathBuf>,
 }
 
 /// Like [`merge`], but also returns warnings.

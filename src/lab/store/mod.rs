@@ -20,11 +20,11 @@ use super::journal::Journal;
 use super::metric::Metric;
 use super::provenance::Provenance;
 use super::report::{pretty, rows::TrialRow};
-use crate::scenario::{Secrets, Source, library};
-use crate::support::files::{self, path_error};
 use engine::base::{Bilingual, Error, Lang, error, listed, text, tr};
 pub use merging::merge;
 use older::OlderFolder;
+use scenario::{Secrets, Source};
+use support::path_error;
 use true_secrets::Stored;
 
 const PROVENANCE: &str = "experiment.json";
@@ -50,7 +50,7 @@ pub struct Opened {
     /// differ. Any report on these trials must include this warning.
     pub mixed: Option<String>,
     /// The same warning for stored reports, which do not depend on the language.
-    pub(crate) mixed_in_english: Option<String>,
+    pub mixed_in_english: Option<String>,
 }
 
 impl Opened {
@@ -62,7 +62,7 @@ impl Opened {
 }
 
 /// Returns the folder of an experiment, if a path names one or its `experiment.json`.
-pub(crate) fn folder_at(path: &Path) -> Option<&Path> {
+pub fn folder_at(path: &Path) -> Option<&Path> {
     let dir = if path.ends_with(PROVENANCE) { path.parent()? } else { path };
     let dir = if dir.as_os_str().is_empty() { Path::new(".") } else { dir };
     dir.join(PROVENANCE).is_file().then_some(dir)
@@ -79,13 +79,13 @@ pub(super) fn has_true_secrets(dir: &Path) -> bool {
 }
 
 /// Returns the sweeps of a folder's experiment, if it has begun.
-pub(crate) fn sweeps_of(dir: &Path) -> Option<Vec<Sweep>> {
+pub fn sweeps_of(dir: &Path) -> Option<Vec<Sweep>> {
     Some(Provenance::read(&dir.join(PROVENANCE)).ok()?.identity.sweeps)
 }
 
 /// Gives each built-in scenario the text that it had when the folder's experiment began, because a
 /// release may have changed it. Returns whether any text was different.
-pub(crate) fn restore_built_in_scenarios(dir: &Path, sources: &mut [Source]) -> bool {
+pub fn restore_built_in_scenarios(dir: &Path, sources: &mut [Source]) -> bool {
     let Ok(saved) = Provenance::read(&dir.join(PROVENANCE)) else { return false };
     let path_of = |source: &Source| library::find(&source.shown).unwrap_or(source.shown.clone());
     let mut has_changed = false;
@@ -115,7 +115,7 @@ impl Store {
     ) -> Result<Opened, Error> {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         // If two processes race here, both read back whichever provenance was saved first.
-        files::create_if_absent(&dir.join(PROVENANCE), to_json(provenance)?.as_bytes())?;
+        support::create_if_absent(&dir.join(PROVENANCE), to_json(provenance)?.as_bytes())?;
         let mut saved = Stored::read(dir, &provenance.secrets)?;
         let differ = saved.provenance.differences(provenance, Differences::then_and_now());
         refuse_if_different(dir, &tr!("experiment", "实验"), &differ)?;
@@ -197,13 +197,13 @@ impl Store {
 
 /// Returns the metric that a folder's `--precision` refers to, if earlier releases stored the
 /// outage under this name.
-pub(crate) fn earlier_precision_metric(dir: &Path) -> Option<Metric> {
+pub fn earlier_precision_metric(dir: &Path) -> Option<Metric> {
     let (saved, _) = Provenance::read(&dir.join(PROVENANCE)).ok()?.identity.precision?;
     Some(Metric::parse(&saved)).filter(|it| matches!(it, Metric::SlotsServed | Metric::NewMaster))
 }
 
 /// Returns the warning for a folder that is marked as mixed.
-pub(crate) fn mixed_note(dir: &Path) -> String {
+pub fn mixed_note(dir: &Path) -> String {
     tr!(
         "{} mixes two experiments: it was resumed although its earlier trials no longer gave the \
          same results.",
@@ -234,7 +234,7 @@ fn to_json(provenance: &Provenance) -> Result<String, Error> {
 }
 
 /// Returns the files in which a folder keeps the trials of a shard.
-pub(crate) fn file_names(shard: Shard) -> [String; 2] {
+pub fn file_names(shard: Shard) -> [String; 2] {
     [PROVENANCE.into(), trial_file(shard)]
 }
 
@@ -290,13 +290,13 @@ fn first_contradicted(rows: &[TrialRow]) -> Option<&TrialRow> {
 
 #[cfg(test)]
 mod tests {
-    use crate::lab::experiment::Identity;
-    use crate::lab::remaining::missing;
-    use crate::lab::store::merging::Merged;
+    use crate::experiment::Identity;
+    use crate::remaining::missing;
+    use crate::store::merging::Merged;
     use std::{fs::File, io::Write};
 
     use super::*;
-    use crate::lab::experiment::FORMAT;
+    use crate::experiment::FORMAT;
 
     fn experiment(trials: u64) -> Experiment {
         let text = r#"

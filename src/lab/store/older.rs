@@ -3,13 +3,12 @@
 use std::path::Path;
 
 use super::{Opened, PROVENANCE, to_json, trial_files, trial_names};
-use crate::lab::differences::use_a_new_folder;
-use crate::lab::experiment::{Experiment, FORMAT, Shard};
-use crate::lab::metric::Metric;
-use crate::lab::provenance::{Provenance, read_saved};
-use crate::lab::remaining::Progress;
-use crate::lab::report::rows::TrialRow;
-use crate::support::files;
+use crate::differences::use_a_new_folder;
+use crate::experiment::{Experiment, FORMAT, Shard};
+use crate::metric::Metric;
+use crate::provenance::{Provenance, read_saved};
+use crate::remaining::Progress;
+use crate::report::rows::TrialRow;
 use engine::base::{Bilingual, Error, text, tr};
 
 const FIRST_MODEL_WITH_WHOLE_LAG: u32 = 16;
@@ -95,7 +94,7 @@ impl OlderFolder<'_> {
     }
 
     fn save(&self, provenance: &Provenance) -> Result<(), Error> {
-        files::update_state(&self.dir.join(PROVENANCE), to_json(provenance)?.as_bytes())
+        support::update_state(&self.dir.join(PROVENANCE), to_json(provenance)?.as_bytes())
     }
 
     fn note(&self, recheck: &Recheck) -> String {
@@ -150,7 +149,7 @@ fn changed_trials_error(dir: &Path, changed: &[TrialRow]) -> Error {
 pub(super) fn refusal(dir: &Path, message: Bilingual) -> Error {
     let new_folder = use_a_new_folder();
     let dir = dir.to_string_lossy();
-    let dir = files::shell_quote(&dir);
+    let dir = support::shell_quote(&dir);
     let help = text!(
         "{new_folder}. To report the finished trials: `slotscope lab merge {dir}`",
         "{new_folder}。查看已完成试验的报告：`slotscope lab merge {dir}`"

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::PROVENANCE;
-use crate::lab::experiment::Grid;
-use crate::lab::metric::Metric;
-use crate::lab::provenance::{Provenance, files_with_stand_ins};
-use crate::lab::report::rows::TrialRow;
-use crate::scenario::Secrets;
+use crate::experiment::Grid;
+use crate::metric::Metric;
+use crate::provenance::{Provenance, files_with_stand_ins};
+use crate::report::rows::TrialRow;
 use engine::base::Error;
+use scenario::Secrets;
 
 /// The provenance of a folder, with stand-ins.
 pub(super) struct Stored {

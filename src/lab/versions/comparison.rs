@@ -1,27 +1,26 @@
 //! Measures each version, and how it differs from the one before it.
 
-use crate::lab::budget::Trials;
-use crate::lab::experiment::{FORMAT, Grid, Identity, Sweep};
-use crate::lab::provenance::Provenance;
-use crate::lab::report::conclusion::worse_than_outage;
-use crate::lab::report::{experiment::Results, rows::TrialRow, study::Study};
-use crate::lab::versions::{Cause, Figures, RuleEffect, Upgrade, figures_of_length, killing};
-use crate::lab::{bounds, releases, remaining::RESAMPLES};
-use crate::scenario::Scenario;
-use crate::scenario::vary::Setting;
-use crate::support::job::Job;
+use crate::budget::Trials;
+use crate::experiment::{FORMAT, Grid, Identity, Sweep};
+use crate::provenance::Provenance;
+use crate::report::conclusion::worse_than_outage;
+use crate::report::{experiment::Results, rows::TrialRow, study::Study};
+use crate::versions::{Cause, Figures, RuleEffect, Upgrade, figures_of_length, killing};
+use crate::{bounds, releases, remaining::RESAMPLES};
 use engine::base::{Error, error};
 use engine::check::recovery::RunLength;
 use engine::redis::rules::{Rules, Version};
+use scenario::{Scenario, Setting};
+use support::Job;
 
 /// The results for one value of `--killed`, or for the unmodified scenario.
-pub(crate) struct KilledCase {
+pub struct KilledCase {
     pub killed: Option<usize>,
     pub rows: Vec<VersionRow>,
 }
 
 /// A version, and how it differs from the previous row.
-pub(crate) struct VersionRow {
+pub struct VersionRow {
     pub version: Version,
     pub figures: Figures,
     /// The change of the median outage in ms, if it is significant.
@@ -46,33 +45,33 @@ impl VersionRow {
         }
     }
 
-    pub(crate) fn outage(&self, quantile: f64) -> Option<bounds::Value> {
+    pub fn outage(&self, quantile: f64) -> Option<bounds::Value> {
         self.figures.outages().quantile(quantile)
     }
 
     /// Returns the rules for JSON and Markdown, which list them without a test.
-    pub(crate) fn causes(&self) -> impl Iterator<Item = &Cause> {
+    pub fn causes(&self) -> impl Iterator<Item = &Cause> {
         let effects = if self.differs { self.effects.as_deref() } else { None };
         effects.into_iter().flatten().map(|effect| &effect.cause)
     }
 
     /// Returns the rules that the report names.
-    pub(crate) fn significant_effects(&self) -> impl Iterator<Item = &RuleEffect> {
+    pub fn significant_effects(&self) -> impl Iterator<Item = &RuleEffect> {
         self.effects.iter().flatten().filter(|effect| effect.is_significant)
     }
 
-    pub(crate) fn has_causes(&self) -> bool {
+    pub fn has_causes(&self) -> bool {
         self.causes().next().is_some()
     }
 
     /// Returns the mean number of elections, unless runs that did not recover could change it.
-    pub(crate) fn elections(&self) -> Option<f64> {
+    pub fn elections(&self) -> Option<f64> {
         (self.figures.not_recovered == 0).then_some(self.figures.elections)
     }
 }
 
 /// The versions to compare in a scenario, and the trials that each gets.
-pub(crate) struct VersionTrials<'a> {
+pub struct VersionTrials<'a> {
     pub scenario: &'a Scenario,
     /// The overrides that `scenario` was read with.
     pub settings: &'a [Setting],

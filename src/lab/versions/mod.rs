@@ -17,14 +17,14 @@ use super::measure::measure;
 use super::metric::{self, Metric};
 use super::report::rows::TrialRow;
 use super::{budget::Trials, formed::ClusterCache};
-use crate::analysis::account::failovers::{Failovers, TracedRun};
-use crate::scenario::Scenario;
-use crate::support::parallel::par_map_while;
+use analysis::{Failovers, TracedRun};
 use engine::base::Lang;
 use engine::check::recovery::RunLength;
 use engine::redis::rules::{Rule, Rules, Version, all};
 use engine::trace::{Level, phase::Phase};
 use engine::world::plan::Action;
+use scenario::Scenario;
+use support::par_map_while;
 
 /// The number of seeds that tell whether rules have any effect. A cause must change the outage of
 /// three seeds in four, so the chance that it changes none of these is below 0.4%.
@@ -46,12 +46,12 @@ pub struct Figures {
     /// The phases of the first failover.
     phases: BTreeMap<Phase, BySeed>,
     /// The number of runs that recovered without a failover.
-    pub(crate) without_failover: usize,
+    pub without_failover: usize,
     /// Whether any run had a failover, or an outage that ended without one.
-    pub(crate) has_result: bool,
+    pub has_result: bool,
     /// The lost writes of each run. Unlike `lost`, this tells lower bounds from exact counts.
-    pub(crate) losses: Sample,
-    pub(crate) not_recovered: usize,
+    pub losses: Sample,
+    pub not_recovered: usize,
     /// All metrics of each run, for the scorecard.
     pub(crate) trials: Vec<TrialRow>,
     length: RunLength,
@@ -93,7 +93,7 @@ impl Figures {
     }
 
     /// Returns the outages of all runs, with lower bounds for those that did not recover.
-    pub(crate) fn outages(&self) -> Sample {
+    pub fn outages(&self) -> Sample {
         sample(&self.outages_by_seed)
     }
 
@@ -103,7 +103,7 @@ impl Figures {
     }
 
     /// Returns whether all runs were still down at the time limit.
-    pub(crate) fn never_recovers(&self) -> bool {
+    pub fn never_recovers(&self) -> bool {
         self.length == RunLength::UntilRecovered && self.outage.is_empty()
     }
 
@@ -130,13 +130,13 @@ impl Figures {
     }
 
     /// Returns the smallest change of the outage that is worth an explanation, in ms.
-    pub(crate) fn min_noticeable_change(&self) -> f64 {
+    pub fn min_noticeable_change(&self) -> f64 {
         self.outage_at(0.5).unwrap_or_default() * NOTICEABLE
     }
 
     /// Returns the phases whose median is significantly and noticeably different from `other`, with
     /// the change in ms, in the order of a failover.
-    pub(crate) fn changed_phases(&self, other: &Figures) -> Vec<(Phase, f64)> {
+    pub fn changed_phases(&self, other: &Figures) -> Vec<(Phase, f64)> {
         let mut changed = Vec::new();
         for (phase, mine) in &self.phases {
             if let Some(theirs) = other.phases.get(phase)
@@ -314,7 +314,7 @@ pub(crate) struct Upgrade<'a> {
 }
 
 /// The effect of one changed rule on the outage.
-pub(crate) struct RuleEffect {
+pub struct RuleEffect {
     pub cause: Cause,
     /// The measurement of the newer version without the rule.
     pub without: Figures,
@@ -374,7 +374,7 @@ impl Upgrade<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::load;
+    use scenario::load;
 
     fn figures(
         scenario: &Scenario,

@@ -2,13 +2,13 @@
 
 use std::io::{self, BufRead, Read as _, Write};
 
-use crate::support::files::too_large;
 use engine::base::tr;
+use support::too_large;
 
 /// Browsers send the cookies of all other programs on 127.0.0.1 too.
 pub const MAX_HEAD_BYTES: u64 = 64 << 10;
 /// Has room for the largest scenario as a string of JSON.
-pub const MAX_BODY_BYTES: u64 = 4 * crate::scenario::MAX_BYTES;
+pub const MAX_BODY_BYTES: u64 = 4 * scenario::MAX_BYTES;
 const MAX_HEADERS: usize = 100;
 
 /// A request without its body.

@@ -27,11 +27,11 @@ pub use self::runs::MAX_RUNS;
 
 use self::http::{Head, Response};
 use self::runs::{Runs, lock};
-use crate::learn::player::comparison::SweptRun;
-use crate::learn::web::Tab;
-use crate::scenario::Source;
-use crate::support::parallel::STACK_BYTES;
+use crate::player::comparison::SweptRun;
+use crate::web::Tab;
 use engine::base::{Error, Lang, tr};
+use scenario::Source;
+use support::STACK_BYTES;
 
 pub const MAX_CONNECTIONS: usize = 128;
 /// A connection that is silent for this long is closed, unless it keeps a run.
@@ -43,7 +43,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 const OWN_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "[::1]"];
 
 /// The scenario that the user has named, and the page that opens with it.
-pub(crate) struct Home {
+pub struct Home {
     pub source: Source,
     /// The two runs of `--sweep`, of which the first has that source.
     pub sweep: Option<[SweptRun; 2]>,
@@ -53,7 +53,7 @@ pub(crate) struct Home {
 /// Returns a new [`Home`] if the scenario has been edited.
 type Refresh = Box<dyn Fn(&Source) -> Result<Option<Home>, Error> + Sync>;
 
-pub(crate) struct PageServer {
+pub struct PageServer {
     listener: TcpListener,
     port: u16,
     token: String,

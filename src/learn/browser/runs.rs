@@ -8,11 +8,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use serde_json::{Value, json};
 
 use super::http::{Response, malformed};
-use crate::learn::tui::lesson::progress::{Keeper, Progress};
-use crate::learn::web::Tab;
-use crate::support::files::size;
+use crate::tui::lesson::progress::{Keeper, Progress};
+use crate::web::Tab;
 use engine::base::halt::{self, MAX_DATA_BYTES};
 use engine::base::tr;
+use support::size;
 
 /// Each tab has one run.
 pub const MAX_RUNS: usize = 32;

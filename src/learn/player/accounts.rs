@@ -8,9 +8,9 @@ use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use super::stage::EventCache;
 use super::totals::{Totals, TotalsCache};
-use crate::analysis::account::failovers::{FailoverReader, FailoverRecord, Method, TracedRun};
-use crate::analysis::account::operations::{Operations, OperationsReader};
-use crate::analysis::explain::obstacle::LostMaster;
+use analysis::{
+    FailoverReader, FailoverRecord, LostMaster, Method, Operations, OperationsReader, TracedRun,
+};
 use engine::service::{Availability, RunningAvailability, Service};
 use engine::world::probe::conditions::Conditions;
 use engine::world::time_travel::Timeline;

@@ -1,8 +1,7 @@
 //! Formats answers and results for the questions and exercises of lessons.
 
-use crate::scenario::lesson::exam::Truth;
-use crate::scenario::lesson::{Answer, Measure, Prediction};
 use engine::base::{Lang, Localized, localized, tr};
+use scenario::{Answer, Measure, Prediction, Truth};
 
 /// Translations of the comments that follow commands in lessons.
 const COMMENTS: &[Localized] = &[
@@ -59,7 +58,7 @@ pub fn command(text: &str, lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{Scenario, library};
+    use scenario::Scenario;
 
     #[test]
     fn comments_of_commands_are_translated() {

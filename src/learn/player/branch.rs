@@ -3,19 +3,18 @@
 
 use std::sync::Arc;
 
-use crate::analysis::explain;
-use crate::learn::player::adviser::{Consultation, needs_time};
-use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::stage::{self, Scene, first_command, look_ahead};
-use crate::learn::player::typed_commands::{TypedCommand, TypedCommands};
-use crate::learn::player::{accounts::Accounts, outline::Outline, totals::Totals};
-use crate::scenario::console::steps;
+use crate::player::adviser::{Consultation, needs_time};
+use crate::player::coach::WatchedRun;
+use crate::player::stage::{self, Scene, first_command, look_ahead};
+use crate::player::typed_commands::{TypedCommand, TypedCommands};
+use crate::player::{accounts::Accounts, outline::Outline, totals::Totals};
 use engine::base::{Dur, Error, Id, Lang, SimTime};
 use engine::check::recovery::{Ending, RunLength, time_limit};
 use engine::trace::Level;
 use engine::world::plan::{Action, Plan};
 use engine::world::probe::view::{Process, Role};
 use engine::world::{World, probe::lanes::Lanes, time_travel::Timeline};
+use scenario::steps;
 
 /// The page records single writes for at most this many nodes.
 const MAX_NODES_WITH_WRITES: usize = 200;
@@ -274,7 +273,7 @@ impl Branch {
         let timeline = self.timelines.shown_mut();
         let Some(has_formed) = timeline.form_at_most(events) else { return Ok(()) };
         if !has_formed {
-            return Err(Error::new(explain::waits_for(timeline.world()).join("\n")));
+            return Err(Error::new(analysis::waits_for(timeline.world()).join("\n")));
         }
         let latest = timeline.now() + MAX_START;
         while timeline.now() < latest && has_starting_node(timeline.world()) {

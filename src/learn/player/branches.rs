@@ -2,9 +2,9 @@
 //! unmodified run is kept.
 
 use super::branch::Branch;
-use crate::scenario::console::steps;
 use engine::base::SimTime;
 use engine::world::{plan::Action, time_travel::Timeline};
+use scenario::steps;
 
 /// From this number of branches on, a new one replaces one that has no actions of its own.
 const MAX_BRANCHES: usize = 9;
@@ -119,7 +119,7 @@ mod tests {
     /// Pauses n1 at each of these times, and returns the times of each branch's actions.
     fn pause_at(seconds: impl Iterator<Item = u64>) -> Vec<Vec<u64>> {
         let text = "title = 't'\n[replication]\nreplicas = 1";
-        let plan = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario").plan;
+        let plan = scenario::parse("t", text, "".as_ref()).expect("a scenario").plan;
         let mut branches = Branches::new(Branch::new(&plan, 1));
         for second in seconds {
             let t = SimTime(second * 1_000_000);

@@ -6,13 +6,12 @@ use super::reshard_questions::ReshardQuestions;
 use super::stage::StageFrame;
 use super::text::seconds;
 use super::transcript::{CommandStatus, exchanges};
-use crate::scenario::console::verb_line::parse_duration;
-use crate::scenario::console::{self, Request, named, shell};
 use engine::base::{Address, Error, Id, Lang, SimTime, tr};
 use engine::redis::tools::cli::{CommandLine, Invocation, Operation};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
+use scenario::{Request, parse_duration, shell, split_node as named};
 
 /// The redis-cli that the prompt stands for.
 #[derive(Clone, Debug, Default)]
@@ -62,7 +61,7 @@ impl PromptConnection {
         }
     }
 
-    /// Like [`console::parse_command`]. Unless the line names a node, SENTINEL goes to a sentinel,
+    /// Like [`scenario::parse_command`]. Unless the line names a node, SENTINEL goes to a sentinel,
     /// and after `redis-cli -c` a command follows redirections.
     pub fn parse(&mut self, line: &str, world: &World, node: usize) -> Result<Request, Error> {
         let plan = &world.plan;
@@ -70,7 +69,7 @@ impl PromptConnection {
             let end = world.since_formed(world.now()) + parse_duration(time)?.0 as i64;
             return Ok(Request::GoTo(seconds(end, 6)));
         }
-        let request = console::parse_command(line, plan, node)?;
+        let request = scenario::parse_command(line, plan, node)?;
         let Request::Do(actions) = &request else { return Ok(request) };
         let [action @ Action::Command { words: command, .. }] = &actions[..] else {
             return Ok(request);
@@ -84,7 +83,7 @@ impl PromptConnection {
             && plan.nodes[node].sentinel.is_none()
             && let Some(sentinel) = plan.nodes.iter().position(|it| it.sentinel.is_some())
         {
-            return console::parse_command(line, plan, running_node(world, sentinel));
+            return scenario::parse_command(line, plan, running_node(world, sentinel));
         }
         if !self.follows_redirects {
             return Ok(request);
@@ -124,7 +123,7 @@ impl PromptConnection {
 }
 
 fn call_without_command(line: &str, plan: &Plan) -> Option<Invocation> {
-    let with_command = console::parse_command(&format!("{line} PING"), plan, 0).ok()?;
+    let with_command = scenario::parse_command(&format!("{line} PING"), plan, 0).ok()?;
     let Request::Do(actions) = with_command else { return None };
     let [Action::RedisCli { words, .. }] = &actions[..] else { return None };
     match CommandLine::parse(words).ok()?.operation {

@@ -1,7 +1,7 @@
 //! The failovers that the stage draws. Their records come from the account, so every screen and
 //! report has the same numbers.
 
-use crate::analysis::account::failovers::{EventKind, FailoverRecord};
+use analysis::{EventKind, FailoverRecord};
 use engine::base::{Localized, SimTime, localized};
 use engine::service::Outage;
 use engine::trace::HostId;

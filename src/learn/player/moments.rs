@@ -2,9 +2,9 @@
 
 use super::failovers::detection_times;
 use super::{outline::Outline, stage::RunMoment};
-use crate::scenario::console::steps;
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
+use scenario::steps;
 
 /// What happens within this time is one moment, such as a request for votes and its result.
 const INSTANT: Dur = Dur::ms(250);

@@ -2,10 +2,10 @@
 
 use super::stage::{Guide, RunMoment, Scene, Span};
 use super::{ink::Ink, outline::Outline};
-use crate::scenario::lesson::text::reading_time;
 use engine::base::{Dur, SimTime, tr};
 use engine::service::Availability;
 use engine::world::plan::Action;
+use scenario::reading_time;
 
 /// A line often announces what its own step does, so it outlasts the changes of this time.
 const MIN_STAY: Dur = Dur::secs(2);

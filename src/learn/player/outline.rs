@@ -3,11 +3,10 @@
 
 use super::ink::Ink;
 use super::stage::Span;
-use crate::scenario::console::steps;
-use crate::scenario::{Question, Scenario, vary::run_length};
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::check::recovery::RunLength;
 use engine::world::{plan::Plan, time_travel::Timeline};
+use scenario::{Question, Scenario, run_length, steps};
 
 /// An answer follows its question by this time, so that the clock alone says which one is shown.
 const ANSWER_DELAY: Dur = Dur::us(1);

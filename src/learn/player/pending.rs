@@ -1,7 +1,7 @@
 //! Decides whether time must run for the user's last command to finish.
 
 use super::coach::WatchedRun;
-use crate::analysis::account::operations::{Operation, OperationKind};
+use analysis::{Operation, OperationKind};
 use engine::base::{Dur, SimTime};
 use engine::check;
 use engine::redis::tools::cli::{has_subcommand, subcommand};

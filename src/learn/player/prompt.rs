@@ -6,13 +6,11 @@ use super::connection::{PromptConnection, addressee, running_node};
 use super::reshard_questions::ReshardQuestions;
 use super::typed_commands::{TypedCommand, no_output};
 use super::{adviser, saving, server_log, slot_lookup};
-use crate::scenario::console::checks::{self, CheckedActions};
-use crate::scenario::console::{self, Request, files, launch, shell};
-use crate::scenario::console::{prefix::without_prefix, shell_line::ShellLine};
-use crate::scenario::{Scenario, Secrets, Source};
 use engine::base::{Error, Id, Lang, Localized, SimTime, localized, tr};
 use engine::trace::HostId;
 use engine::world::{World, plan::Action, probe::view::Process};
+use scenario::checks::{self, CheckedActions};
+use scenario::{Request, Scenario, Secrets, ShellLine, Source, shell, without_prefix};
 
 const ASK_THE_NODES: Localized =
     localized("Here you have to ask the nodes.", "这里只能向节点查询。");
@@ -140,13 +138,13 @@ impl Prompt<'_> {
             self.connection.clear(self.branches.current().watched_run());
             return Ok(LineOutcome::Nothing);
         }
-        if let Some(files) = files::list(line, self.world(), self.lang) {
+        if let Some(files) = scenario::list_files(line, self.world(), self.lang) {
             return Ok(LineOutcome::Print(files?));
         }
         if let Some(path) = &typed.log {
             return self.read_log(path);
         }
-        if let Some(port) = line.strip_prefix("cd ").and_then(launch::port_in_path) {
+        if let Some(port) = line.strip_prefix("cd ").and_then(scenario::port_in_path) {
             self.connection.folder_port = Some(port);
             return Ok(LineOutcome::Note(tr!(
                 self.lang,
@@ -186,7 +184,7 @@ impl Prompt<'_> {
     fn in_folder(&self, line: &str) -> String {
         let starts_server =
             line.starts_with("redis-server ") || line.starts_with("redis-sentinel ");
-        let has_port = line.contains("--port") || launch::port_in_path(line).is_some();
+        let has_port = line.contains("--port") || scenario::port_in_path(line).is_some();
         match self.connection.folder_port {
             Some(port) if starts_server && !has_port => format!("{line} --port {port}"),
             _ => line.into(),
@@ -195,7 +193,7 @@ impl Prompt<'_> {
 
     fn ends_redis_cli(&self, line: &str) -> bool {
         let is_exit = |word: &str| ["exit", "quit"].iter().any(|it| word.eq_ignore_ascii_case(it));
-        match console::named(line) {
+        match scenario::split_node(line) {
             Some((prompt, word)) => prompt.contains(':') && is_exit(word.trim()),
             None => self.connection.is_open && is_exit(line),
         }
@@ -217,12 +215,12 @@ impl Prompt<'_> {
     /// Adds the nodes that a line starts, if the run lacks them.
     fn add_nodes_of(&mut self, line: &str) -> Result<Option<LineOutcome>, Error> {
         let Some(source) = self.source else { return Ok(None) };
-        let nodes = launch::new_nodes(line, &self.world().plan)?;
+        let nodes = scenario::new_nodes(line, &self.world().plan)?;
         let Some(first) = nodes.first() else { return Ok(None) };
         if !self.branches.current().is_formed() {
             return Err(Error::new(checks::NOT_FORMED));
         }
-        let scenario = Box::new(self.lang.scope(|| launch::with_nodes(source, &nodes, line))?);
+        let scenario = Box::new(self.lang.scope(|| scenario::with_nodes(source, &nodes, line))?);
         for branch in self.branches.all_mut() {
             branch.add_nodes(&scenario.plan);
         }
@@ -252,7 +250,7 @@ impl Prompt<'_> {
             Request::Save(file) => LineOutcome::Save(file),
             Request::Name(name) => LineOutcome::Name(name),
             Request::Steps => LineOutcome::Print(self.steps()),
-            Request::Help => LineOutcome::Print(console::help(world.is_cluster(), lang)),
+            Request::Help => LineOutcome::Print(scenario::console_help(world.is_cluster(), lang)),
         })
     }
 
@@ -288,7 +286,7 @@ impl Prompt<'_> {
     }
 
     fn go_to(&self, text: &str) -> Result<LineOutcome, Error> {
-        let time = self.branches.current().absolute(console::parse_time(text)?);
+        let time = self.branches.current().absolute(scenario::parse_console_time(text)?);
         let mut note = None;
         if time < self.world().now()
             && let Some(length) = text.strip_prefix('+')

@@ -4,7 +4,7 @@
 //! going back in time gives the same answers.
 
 use super::{MAX_RERUN_NODES, accounts::Accounts};
-use crate::analysis::explain::prospect::{Prospect, ProspectSearch};
+use analysis::{Prospect, ProspectSearch};
 use engine::base::{Dur, SimTime};
 use engine::check::recovery::time_limit;
 use engine::rerun::readiness::{Readiness, masters};

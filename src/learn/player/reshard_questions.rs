@@ -1,8 +1,8 @@
 //! The questions of `redis-cli --cluster reshard`. Their answers become its options.
 
-use crate::scenario::console::{self, shell};
 use engine::base::{Error, Lang, tr};
 use engine::world::plan::Plan;
+use scenario::shell;
 
 const SLOTS: &str = "--cluster-slots";
 const TO: &str = "--cluster-to";
@@ -24,7 +24,7 @@ impl ReshardQuestions {
         if !is_reshard || questions.missing_option().is_none() {
             return Ok(None);
         }
-        console::parse_command(&format!("{line} {SLOTS} 1 {TO} any {FROM} all"), plan, 0)?;
+        scenario::parse_command(&format!("{line} {SLOTS} 1 {TO} any {FROM} all"), plan, 0)?;
         Ok(Some(questions))
     }
 

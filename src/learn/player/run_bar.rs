@@ -4,9 +4,9 @@ use serde::Serialize;
 
 use super::stage::{Phrase, RunMoment};
 use super::{ink::Ink, outline::Outline};
-use crate::scenario::console::steps;
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::world::plan::Action;
+use scenario::steps;
 
 /// The bar of a sandbox begins with this length, and doubles whenever the run reaches its end.
 const FIRST_SANDBOX_LENGTH: Dur = Dur::secs(30);

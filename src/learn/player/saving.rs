@@ -1,9 +1,9 @@
 //! The run on the screen as a scenario.
 
-use crate::scenario::{self, Directives, Source, save::Run};
 use engine::base::{Dur, Error, SimTime, error};
 use engine::world::plan::Action;
 use engine::world::time_travel::Timeline;
+use scenario::{Directives, Run, Source};
 
 /// Returns the run of a timeline that began with the scenario in `source`, and lasts until `end`.
 pub(crate) fn played_run(source: &Source, timeline: &Timeline, end: Dur) -> Run {

@@ -1,9 +1,8 @@
 //! Finds lessons and scenarios by number, section of the chapter, name or topic. The command line,
 //! the terminal's list and the page all search with this.
 
-use crate::scenario::Scenario;
-use crate::scenario::lesson::course;
 use engine::base::Lang;
+use scenario::Scenario;
 
 /// The words of a query that say nothing about what is wanted, as in "lesson 1" or "第 1 课".
 const FILLERS: [&str; 7] = ["lesson", "lessons", "section", "redis", "第", "课", "节"];
@@ -37,7 +36,7 @@ impl Keywords {
             section: section.into(),
             names: [name, en, zh].map(words),
             heading: format!("{en} {zh} {path} {section}").to_lowercase(),
-            topics: lesson.map_or(String::new(), |it| course::topics(it.order).to_lowercase()),
+            topics: lesson.map_or(String::new(), |it| scenario::topics(it.order).to_lowercase()),
         }
     }
 
@@ -117,11 +116,10 @@ fn words(text: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::library;
 
     #[test]
     fn finds_lessons_by_number_section_and_topic() {
-        let lessons = library::lessons();
+        let lessons = scenario::built_in_lessons();
         let all = Vec::from_iter(lessons.iter().map(|(name, it)| Keywords::of(name, it)));
         let found = |query| Vec::from_iter(search(query, &all).into_iter().map(|at| at + 1));
         for (query, numbers) in [

@@ -1,9 +1,9 @@
 //! The log file of a node, for lines such as `tail -f redis.log`.
 
-use crate::scenario::console::launch::port_in_path;
 use engine::base::Id;
 use engine::trace::{LogLevel, log};
 use engine::world::{World, plan::Plan};
+use scenario::port_in_path;
 
 /// Returns the node that a path names, as `n2.log` and `7001/redis.log` do. Otherwise, the log is
 /// that of the `selected` node or, for `sentinel.log`, of a sentinel.

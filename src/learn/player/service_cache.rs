@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::analysis::explain::{lost_masters, obstacle::LostMaster};
+use analysis::{LostMaster, lost_masters};
 use engine::base::{Dur, SimTime};
 use engine::service::{Availability, RunningAvailability, Service};
 use engine::world::World;

@@ -1,9 +1,9 @@
 //! The answer to the prompt's command `slot`: who owns a slot in each node's view, and its keys.
 
-use crate::scenario::console::parse_slot;
 use engine::base::{Error, Lang, tr};
 use engine::world::World;
 use engine::world::probe::beliefs::SlotBelief;
+use scenario::parse_slot;
 
 const MAX_LISTED_KEYS: usize = 24;
 

@@ -1,11 +1,11 @@
 //! Formats times, and describes events.
 
-pub use crate::scenario::console::time::{parse_time, seconds};
-pub(crate) use crate::support::report::wrap::padded;
 use engine::base::Lang;
 use engine::trace::Event;
 use engine::trace::text::{headline_in, headline_without_slots};
 use engine::world::time_travel::Timeline;
+pub use scenario::{parse_time, seconds};
+pub(crate) use support::padded;
 
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
 pub fn speed((simulated, real): (u64, u64)) -> String {

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::service_cache::ServiceCache;
-use crate::analysis::account::failovers::FailoverRecord;
+use analysis::FailoverRecord;
 use engine::base::{Dur, SimTime};
 use engine::check::ledger::{Loss, LossCourse, WriterLoss};
 use engine::check::{Book, Cause, Writes};

@@ -5,10 +5,7 @@ use std::sync::Arc;
 
 use super::typed_commands::TypedCommands;
 use super::{accounts::Accounts, coach::WatchedRun};
-use crate::analysis::account::operations::{
-    Failure, Operation, OperationKind, Operations, Progress,
-};
-use crate::scenario::console::{shell, steps};
+use analysis::{Failure, Operation, OperationKind, Operations, Progress};
 use engine::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use engine::params::{ignored_in_command, without_effect};
 use engine::redis::tools::cli::{Admin, Redirect, connect_error};
@@ -16,6 +13,7 @@ use engine::resp::Value;
 use engine::trace::{FactId, HostId};
 use engine::world::probe::blocker::CommandBlocker;
 use engine::world::{World, files, plan::Action, time_travel::Timeline};
+use scenario::{shell, steps};
 
 /// redis-cli prints how long a reply took if it was at least this long.
 const SLOW_REPLY: Dur = Dur::ms(500);
@@ -374,7 +372,7 @@ mod tests {
 
     #[test]
     fn lists_the_commands_up_to_now_with_their_results() {
-        let scenario = crate::scenario::parse("steps", SCENARIO, Path::new("")).expect("valid");
+        let scenario = scenario::parse("steps", SCENARIO, Path::new("")).expect("valid");
         let mut timeline =
             Timeline::with_checkpoint_interval(scenario.plan, 1, Level::Headline, 20);
         assert!(timeline.run_until_formed());

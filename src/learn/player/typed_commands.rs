@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::coach::WatchedRun;
 use super::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::scenario::console::{pipeline::Pipeline, shell_line::ShellLine, steps};
 use engine::base::{Lang, SimTime, tr};
 use engine::world::plan::Action;
+use scenario::{Pipeline, ShellLine, steps};
 
 /// The line of a Redis command.
 #[derive(Clone)]

@@ -14,7 +14,7 @@ pub(crate) struct Offer {
 
 /// The lessons that a screen suggests.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Offers {
+pub struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
     all: Vec<Offer>,

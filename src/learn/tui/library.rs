@@ -9,13 +9,12 @@ use super::lesson::progress::{Keeper, Progress};
 use super::picker::{Entry, List};
 use super::session::{AnyScreen, Catalog};
 use super::{SMALLEST, model::Model, theme::Theme};
-use crate::learn::player::search::Keywords;
-use crate::scenario::lesson::{Lang, Text, with_section};
-use crate::scenario::{self, Scenario, library, vary::Setting};
+use crate::player::search::Keywords;
 use engine::base::Error;
+use scenario::{Lang, Scenario, Setting, Text, with_section};
 
 /// The scenario shown on the home screen.
-pub(crate) const HOME_SCENARIO: &str = "@/cluster/sandbox.toml";
+pub const HOME_SCENARIO: &str = "@/cluster/sandbox.toml";
 
 /// The built-in scenarios. They are parsed on first use.
 pub struct Library {
@@ -24,11 +23,11 @@ pub struct Library {
     theme: Theme,
     keeper: Keeper,
     /// See [`Model::is_still`].
-    pub(crate) is_still: bool,
+    pub is_still: bool,
     /// Makes the seed of an exam. Without it, an exam has the seed of its file.
-    pub(crate) fresh_seed: Option<fn() -> u64>,
+    pub fresh_seed: Option<fn() -> u64>,
     /// The seed that the user has asked for. An exam gets it, however it is opened.
-    pub(crate) chosen_seed: Option<u64>,
+    pub chosen_seed: Option<u64>,
 }
 
 impl Library {
@@ -45,7 +44,7 @@ impl Library {
     }
 
     /// Returns the seed of an entry of the list.
-    pub(crate) fn seed_for(&self, scenario: &Scenario) -> u64 {
+    pub fn seed_for(&self, scenario: &Scenario) -> u64 {
         match self.fresh_seed {
             Some(fresh_seed) if scenario.lesson.as_ref().is_some_and(|it| it.draws_incident()) => {
                 let unfinished = self.keeper.attempts().unfinished_seed(&scenario.name);
@@ -66,7 +65,7 @@ impl Library {
     }
 
     /// Returns the list of lessons and scenarios, with only the matches of a query if there is one.
-    pub(crate) fn list(&self, query: &str) -> AnyScreen {
+    pub fn list(&self, query: &str) -> AnyScreen {
         let mut list = List::new(self.entries(), self.theme, self.lang);
         if !query.is_empty() {
             list.search_for(query);
@@ -89,7 +88,7 @@ impl Library {
 
     /// Returns the screen that plays the two runs of a sweep. A lesson is played as a plain
     /// scenario.
-    pub(crate) fn comparison(
+    pub fn comparison(
         &self,
         scenarios: &[Scenario; 2],
         settings: [Setting; 2],
@@ -109,7 +108,7 @@ impl Library {
     }
 
     fn scenarios(&self) -> &[(String, Scenario)] {
-        self.scenarios.get_or_init(library::scenarios)
+        self.scenarios.get_or_init(scenario::built_in_scenarios)
     }
 }
 

@@ -6,9 +6,9 @@ use ratatui::Frame;
 
 use super::model::{Model, Msg, update};
 use super::{session::Screen, theme::Theme, view::view};
-use crate::scenario::lesson::Lang;
 use engine::base::Error;
 use engine::base::{Dur, tr};
+use scenario::Lang;
 
 /// Minimum time between two fetches.
 const MIN_INTERVAL: Dur = Dur::secs(1);

@@ -16,10 +16,10 @@ pub mod picture;
 pub(crate) mod run;
 pub mod session;
 pub(crate) mod stage;
+pub(crate) mod terminal;
 pub mod theme;
 pub mod view;
 
-pub use crate::learn::player::text;
 pub use model::{Model, Msg, press, update};
 pub use run::show;
 pub use view::view;

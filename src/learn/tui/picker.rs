@@ -10,9 +10,9 @@ use ratatui::{Frame, layout::Size};
 
 use super::session::{Screen, ScreenRequest};
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
-use crate::learn::player::search::{Keywords, search};
-use crate::learn::player::words::is_listed;
-use crate::scenario::lesson::{Lang, Text, course::begins_section};
+use crate::player::search::{Keywords, search};
+use crate::player::words::is_listed;
+use scenario::{Lang, Text, begins_section};
 
 /// The rows by which PgUp and PgDn move the selection.
 const PAGE_ROWS: i64 = 10;

@@ -16,7 +16,7 @@ use super::Msg;
 use super::session::{Session, is_ctrl_c};
 use super::theme::Background;
 use super::view::wide::mark_covered_cells;
-use crate::support::platform::terminal::{has_light_background, read_event, wait_for_hangup};
+use crate::tui::terminal::{has_light_background, read_event, wait_for_hangup};
 use engine::base::{Dur, halt};
 
 /// One frame at 60 Hz.

@@ -11,7 +11,7 @@ use super::model::{Model, Msg, update};
 use super::picker::{Entry, List};
 use super::view::view;
 use super::{lesson::LessonPlayer, live::Live, theme::Theme};
-use crate::scenario::lesson::Lang;
+use scenario::Lang;
 
 /// A full-screen view with its own state.
 pub(super) trait Screen {
@@ -34,7 +34,7 @@ pub(super) trait Screen {
 
 /// A screen's request to the session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ScreenRequest {
+pub enum ScreenRequest {
     /// Open an entry of the catalog, by its index.
     Open(usize),
     /// Open the list of lessons and scenarios.

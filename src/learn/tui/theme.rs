@@ -9,8 +9,8 @@ use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Style};
 use ratatui::text::{Line, Span};
 
-pub use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::Tone;
+pub use crate::player::ink::Ink;
+use crate::player::stage::Tone;
 
 /// The terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,11 +27,7 @@ pub enum Depth {
 
 impl Depth {
     /// Detects the terminal's colour depth from the values of `NO_COLOR`, `COLORTERM` and `TERM`.
-    pub(crate) fn detect(
-        no_color: Option<&str>,
-        colorterm: Option<&str>,
-        term: Option<&str>,
-    ) -> Depth {
+    pub fn detect(no_color: Option<&str>, colorterm: Option<&str>, term: Option<&str>) -> Depth {
         if no_color.is_some_and(|v| !v.is_empty()) || term == Some("dumb") {
             return Depth::Mono;
         }

@@ -1,10 +1,10 @@
-//! Connects the page to the challenges and the review of [`crate::learn::player::coach`].
+//! Connects the page to the challenges and the review of [`crate::player::coach`].
 
 use serde_json::{Value, json};
 
 use super::Session;
-use crate::learn::player::coach::{ChangedRun, CoachReply};
-use crate::learn::player::comparison::{PairedPlayer, Subject};
+use crate::player::coach::{ChangedRun, CoachReply};
+use crate::player::comparison::{PairedPlayer, Subject};
 use engine::base::{Error, SimTime};
 
 impl Session {

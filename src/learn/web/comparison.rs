@@ -4,9 +4,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Reply, Session, info::action_lines, misuse};
-use crate::learn::player::comparison::{ComparisonFrame, PairedPlayer, Pairing};
-use crate::learn::player::{branches::Branches, coach::Coach, outline::Outline};
-use crate::learn::player::{speed::Speed, stage::FigureRoom};
+use crate::player::comparison::{ComparisonFrame, PairedPlayer, Pairing};
+use crate::player::{branches::Branches, coach::Coach, outline::Outline};
+use crate::player::{speed::Speed, stage::FigureRoom};
 use engine::base::Dur;
 
 /// One moment of both runs, as `page/types.d.ts` declares it.

@@ -9,10 +9,10 @@ built=${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web
 new=$built/engine.js
 # Removes local paths from the engine.
 export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFLAGS:-}"
-cargo rustc --locked -p slotscope --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
+cargo rustc --locked -p slotscope-learn --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown
 {
     printf 'window.SLOTSCOPE_ENGINE="'
-    gzip -9 -n -c "$built/slotscope.wasm" | base64 | tr -d '\n'
+    gzip -9 -n -c "$built/slotscope_learn.wasm" | base64 | tr -d '\n'
     printf '";\n'
 } >"$new"
 # Any change in the page's folder makes cargo build the program again.

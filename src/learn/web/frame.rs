@@ -4,15 +4,15 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Session, buttons::node_buttons};
-use crate::learn::player::adviser::SheetEntry;
-use crate::learn::player::path::Card;
-use crate::learn::player::run_bar::RunBar;
-use crate::learn::player::speed::Speed;
-use crate::learn::player::stage::{
+use crate::player::adviser::SheetEntry;
+use crate::player::path::Card;
+use crate::player::run_bar::RunBar;
+use crate::player::speed::Speed;
+use crate::player::stage::{
     Cue, FigureRoom, Guide, ListFigure, Pace, Scene, Situation, Span, StageFrame,
 };
-use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Dur, SimTime};
+use scenario::{MainFigure, Pointer};
 
 /// The events that a frame spends on finding out which shards are protected.
 const EVENTS_PER_FRAME: u64 = 2000;

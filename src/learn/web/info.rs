@@ -3,20 +3,18 @@
 use serde_json::{Value, json};
 
 use super::{Session, lesson};
-use crate::learn::player::branch::Branch;
-use crate::learn::player::{ink::Ink, outline::Outline, path, stage::Span};
-use crate::scenario;
-use crate::scenario::console::steps;
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::branch::Branch;
+use crate::player::{ink::Ink, outline::Outline, path, stage::Span};
 use engine::base::Lang;
 use engine::trace::MODEL;
+use scenario::{MainFigure, steps};
 
 impl Session {
     /// Returns general information about the run, such as its title, nodes and branches.
     pub(super) fn info(&self) -> Value {
         let lesson = self.scenario.lesson.as_deref();
         let mut info = json!({
-            "name": scenario::library::inside(&self.scenario.source.shown),
+            "name": library::inside(&self.scenario.source.shown),
             "title": self.scenario.title_in(self.lang),
             "lang": self.lang.name(),
             "seed": self.seed,

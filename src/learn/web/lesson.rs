@@ -5,15 +5,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Session, misuse};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::outline::Outline;
-use crate::learn::player::path::{
+use crate::player::ink::Ink;
+use crate::player::outline::Outline;
+use crate::player::path::{
     Attempt, Attempts, Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, Stop,
 };
-use crate::learn::player::{branch::Branch, branches::Branches};
-use crate::scenario::lesson::{Picture, shown::SPEEDS};
-use crate::scenario::{Lesson, library};
+use crate::player::{branch::Branch, branches::Branches};
 use engine::base::{Dur, Error, Lang, SimTime};
+use scenario::{Lesson, Picture, SPEEDS};
 
 /// The place in a lesson that a link names.
 #[derive(Clone, Copy)]

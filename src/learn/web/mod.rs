@@ -32,17 +32,17 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use crate::learn::player::adviser::Consultation;
-use crate::learn::player::branch::Branch;
-use crate::learn::player::branches::Branches;
-use crate::learn::player::coach::Coach;
-use crate::learn::player::comparison::Pairing;
-use crate::learn::player::connection::PromptConnection;
-use crate::learn::player::outline::Outline;
-use crate::learn::player::path::{self, LessonPath};
-use crate::scenario::{Scenario, Source};
+use crate::player::adviser::Consultation;
+use crate::player::branch::Branch;
+use crate::player::branches::Branches;
+use crate::player::coach::Coach;
+use crate::player::comparison::Pairing;
+use crate::player::connection::PromptConnection;
+use crate::player::outline::Outline;
+use crate::player::path::{self, LessonPath};
 use engine::base::{Dur, Error, Lang, SimTime};
 use engine::world::plan::Plan;
+use scenario::{Scenario, Source};
 
 /// One open run in the page, with its branches.
 pub struct Session {
@@ -81,7 +81,7 @@ impl Session {
         Ok(Session::new(scenario, seed, lang))
     }
 
-    pub(crate) fn new(scenario: Scenario, seed: Option<u64>, lang: Lang) -> Session {
+    pub fn new(scenario: Scenario, seed: Option<u64>, lang: Lang) -> Session {
         let plan = Arc::clone(&scenario.plan);
         let end = scenario.script.end;
         let seed = seed.unwrap_or(scenario.seed);

@@ -12,7 +12,6 @@ use flate2::{Compression, write::ZlibEncoder};
 use serde_json::{Value, json};
 
 use super::{Session, recording};
-use crate::scenario::library;
 use engine::base::{Error, Lang};
 
 /// Maximum page size in bytes. Browsers fail to open anything larger.
@@ -32,12 +31,12 @@ const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"
 /// The simulator compiled for browsers, as built by `engine.sh`. `None` in debug builds, or if
 /// the script was missing at build time.
 #[cfg(has_engine)]
-pub(crate) const ENGINE: Option<&str> = Some(include_str!("page/engine.js"));
+pub const ENGINE: Option<&str> = Some(include_str!("page/engine.js"));
 #[cfg(not(has_engine))]
-pub(crate) const ENGINE: Option<&str> = None;
+pub const ENGINE: Option<&str> = None;
 
 /// The names of the files that [`site`] returns.
-pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
+pub const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
 
 /// Returns a web page that replays a whole run, or `None` if its uncompressed data would exceed
 /// `most` bytes. If `can_run` is set, the page also includes the `ENGINE`, so that readers can
@@ -94,7 +93,7 @@ fn pack(text: &str) -> String {
 ///
 /// # Errors
 /// Fails if the deployment does not form.
-pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, String); 2]>, Error> {
+pub fn site(session: &mut Session) -> Result<Option<[(&'static str, String); 2]>, Error> {
     let Some(engine) = ENGINE else { return Ok(None) };
     let [engine_name, page_name] = SITE_FILES;
     Ok(Some([(engine_name, engine.into()), (page_name, opening_with(session, "")?)]))
@@ -105,7 +104,7 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
 ///
 /// # Errors
 /// Fails if the deployment does not form.
-pub(crate) fn served(session: &mut Session) -> Result<String, Error> {
+pub fn served(session: &mut Session) -> Result<String, Error> {
     opening_with(session, "window.SLOTSCOPE_IS_SERVED = true;\n")
 }
 

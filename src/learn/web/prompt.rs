@@ -5,18 +5,16 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::Session;
-use crate::learn::player::adviser::{self, AdviceQuestion};
-use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::learn::player::prompt::{
-    LOCKED, LineOutcome, ProgramWord, Prompt, cleaned, prompt_node,
-};
-use crate::learn::player::{transcript::transcript, typed_commands::TypedCommand};
-use crate::scenario::console::checks::{self, CheckedActions};
-use crate::scenario::lesson::glossary::GLOSSARY;
+use crate::player::adviser::{self, AdviceQuestion};
+use crate::player::coach::WatchedRun;
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::player::prompt::{LOCKED, LineOutcome, ProgramWord, Prompt, cleaned, prompt_node};
+use crate::player::{transcript::transcript, typed_commands::TypedCommand};
 use engine::base::{Dur, Error, SimTime, tr};
 use engine::rerun::OneByOne;
 use engine::world::plan::{Action, Plan};
+use scenario::GLOSSARY;
+use scenario::checks::{self, CheckedActions};
 
 /// The run continues for at least this long after an action, plus twice the failure detection
 /// timeout.

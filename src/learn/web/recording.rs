@@ -6,11 +6,11 @@ use super::{
     Session,
     frame::{PagePace, ViewOptions},
 };
-use crate::learn::player::branch::Branch;
-use crate::learn::player::stage::StageFrame;
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::branch::Branch;
+use crate::player::stage::StageFrame;
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
+use scenario::MainFigure;
 
 /// The wall-clock time between frames while the stage sets the speed, as it does in a failover.
 const BUSY_PERIOD: Dur = Dur::ms(200);

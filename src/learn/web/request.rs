@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 
 use super::frame::ViewOptions;
 use super::{Session, misuse};
-use crate::learn::player::{coach::Coach, saving, speed::Speed};
-use crate::scenario::console;
+use crate::player::{coach::Coach, saving, speed::Speed};
 use engine::base::{Dur, Error, SimTime};
 use engine::trace::Level;
 use engine::world::time_travel::Timeline;
@@ -34,8 +33,8 @@ impl Session {
             "moment" => Ok(self.next_moment(t).into()),
             "line" => self.enter_line(t, line, selected),
             "complete" => {
-                let all = console::completions(line, &self.plan);
-                Ok(json!({"line": console::complete(line, &self.plan), "all": all}))
+                let all = scenario::completions(line, &self.plan);
+                Ok(json!({"line": scenario::complete(line, &self.plan), "all": all}))
             }
             "console" => Ok(self.console_lines(t)),
             "dismiss" => {

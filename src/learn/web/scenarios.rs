@@ -4,13 +4,11 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
-use crate::learn::player::search::{Keywords, search};
-use crate::learn::player::words;
-use crate::scenario::lesson::course;
-use crate::scenario::vary::{Setting, varied_text};
-use crate::scenario::{self, Scenario, Source};
+use crate::player::search::{Keywords, search};
+use crate::player::words;
 use engine::base::Error;
 use engine::base::{Lang, tr};
+use scenario::{Scenario, Setting, Source, varied_text};
 
 /// Loads the scenario named in or embedded in a request, and applies the request's settings. For a
 /// saved link, `model` is the model version at the time it was saved.
@@ -22,7 +20,7 @@ pub fn source(request: &Value) -> Result<Source, Error> {
     let mut source = match request["text"].as_str() {
         Some(text) => Source::new(name, text.into(), "".as_ref()),
         None => {
-            let path = scenario::library::find(name);
+            let path = library::find(name);
             let path = path.ok_or_else(|| unknown_scenario(name, request))?;
             scenario::source(path.as_ref())?
         }
@@ -45,7 +43,7 @@ pub(super) fn settings(list: &Value) -> Result<Vec<Setting>, Error> {
 
 fn unknown_scenario(name: &str, request: &Value) -> String {
     let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
-    match scenario::library::mistyped(name) {
+    match library::mistyped(name) {
         Some(near) => tr!(
             lang,
             "No scenario is named `{name}`. Did you mean `{near}`?",
@@ -59,29 +57,29 @@ fn unknown_scenario(name: &str, request: &Value) -> String {
 
 /// Lists the built-in scenarios, lessons first.
 pub fn library(lang: Lang) -> Value {
-    let all = scenario::library::scenarios();
+    let all = scenario::built_in_scenarios();
     all.iter().map(|(path, scenario)| library_entry(path, scenario, lang)).collect()
 }
 
 /// Returns the positions in the [`library`] that match a query, the best one first.
 pub(super) fn search_library(query: &str) -> Value {
     static ALL: LazyLock<Vec<Keywords>> = LazyLock::new(|| {
-        let all = scenario::library::scenarios();
+        let all = scenario::built_in_scenarios();
         all.iter().map(|(path, scenario)| Keywords::of(path, scenario)).collect()
     });
     search(query, &*ALL).into()
 }
 
 fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {
-    let name = scenario::library::inside(path);
+    let name = library::inside(path);
     let folder = name.split('/').next().unwrap_or_default();
     let lesson = scenario.lesson.as_deref();
-    let section = lesson.map(|lesson| course::section_of(lesson.order));
-    let is_core = lesson.is_some_and(|lesson| course::is_core(lesson.order));
+    let section = lesson.map(|lesson| scenario::section_of(lesson.order));
+    let is_core = lesson.is_some_and(|lesson| scenario::is_core(lesson.order));
     json!({
         "name": name,
         "group": section.or(words::folder_heading(folder)).map_or(folder, |heading| heading.get(lang)),
-        "core": is_core.then(|| course::core_legend(lang)),
+        "core": is_core.then(|| scenario::core_legend(lang)),
         "isListed": words::is_listed(folder),
         "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
         "lesson": lesson.map(|lesson| lesson.order),

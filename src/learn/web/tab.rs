@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 
 use super::scenarios::{search_library, settings};
 use super::{Reply, Session, library, misuse, source};
-use crate::learn::player::comparison::{PairedPlayer, Subject, SweptRun};
-use crate::learn::player::path::LessonPath;
-use crate::scenario::{Directives, Secrets, Source, vary::Setting};
+use crate::player::comparison::{PairedPlayer, Subject, SweptRun};
+use crate::player::path::LessonPath;
 use engine::base::Error;
 use engine::base::error;
 use engine::base::{Dur, Lang};
+use scenario::{Directives, Secrets, Setting, Source};
 
 /// A request runs to its time without a break, so that time must be near the known part of the run.
 const MAX_BEYOND_END: Dur = Dur::secs(600);

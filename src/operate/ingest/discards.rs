@@ -7,8 +7,8 @@ use super::distance;
 use super::periods::{Lapse, Period};
 use super::servers::LoggedServers;
 use super::verdict::{Harm, LogProblem, Quote};
-use crate::support::report::counted;
 use engine::base::{Dur, listed, tr};
+use support::counted;
 
 /// A master that steps down asks the other one to sync within this time.
 const MAX_REQUEST_DELAY: Dur = Dur::secs(10);

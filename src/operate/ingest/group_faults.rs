@@ -1,7 +1,7 @@
 //! The words for what `groups` finds.
 
 use super::verdict::{Harm, LogProblem, Quote};
-use crate::analysis::explain::gate::Gate;
+use analysis::Gate;
 use engine::base::tr;
 
 /// Returns the doubt about a server that has not been seen to follow the new master. `line` is its

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use super::Sighting;
 use super::verdict::Quote;
 use super::views::{LoggedView, address};
-use crate::analysis::explain::obstacle::Votes;
-use crate::analysis::explain::watch::votes_needed;
+use analysis::{Votes, votes_needed};
 use engine::trace::HostId;
 use engine::trace::sentinel::{Detail, SentinelEvent, Subject, Watched};
 

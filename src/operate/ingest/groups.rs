@@ -10,8 +10,7 @@ use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
 use super::views::{LoggedView, ViewedPeer};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
+use analysis::{Gate, LostMaster, Obstacle};
 use engine::base::{listed, tr};
 use engine::trace::HostId;
 

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use super::Known;
 use super::hosts::LogWriter;
 use super::scan::{MAX_IDS, ProcessScan};
-use crate::support::files::shell_quote;
 use engine::base::{Bilingual, Error, error, listed, text};
 use engine::redis::registry::NodeName;
+use support::shell_quote;
 
 /// Returns the id of the node or sentinel that wrote each log, or `None` where it is unknown. In
 /// order of preference, uses:

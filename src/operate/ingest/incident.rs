@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::LogPeriod;
 use super::outage::{Sign, UNKNOWN};
 use super::periods::{Period, PeriodEnd};
-use crate::analysis::explain::recap::Recap;
+use analysis::Recap;
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::phase::Milestones;
 
@@ -208,7 +208,7 @@ pub(super) fn milestone_times(reached: &Milestones) -> impl Iterator<Item = u64>
 }
 
 /// Returns the last incident of each master, if the logs show no end to it.
-pub(crate) fn unresolved(incidents: &[Incident]) -> Vec<usize> {
+pub fn unresolved(incidents: &[Incident]) -> Vec<usize> {
     let mut last = BTreeMap::new();
     for (i, incident) in incidents.iter().enumerate() {
         last.insert((&incident.recap.master, &incident.title), i);

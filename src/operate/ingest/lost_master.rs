@@ -6,8 +6,7 @@ use super::causes::node_of;
 use super::process::{LoggedProcess, PendingElection};
 use super::servers::LoggedServers;
 use super::verdict::{Harm, LogProblem, Quote};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::obstacle::{Drawback, Heir, LostMaster};
+use analysis::{Drawback, Gate, Heir, LostMaster};
 use engine::base::tr;
 use engine::trace::HostId;
 

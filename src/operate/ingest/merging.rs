@@ -10,11 +10,11 @@ use super::{Blow, Known, MAX_EVENTS, MergedLogs, Source, ids};
 use engine::base::{Bilingual, Error, Id, error, text};
 use engine::params::Config;
 use engine::redis::registry::Registry;
-use engine::redis_output::paste::log::Unwrapper;
 use engine::trace::read::{self, Line, Years};
 use engine::trace::{Event, Fact, HostId};
 use engine::world::net::NetModel;
 use engine::world::plan::{NodeSpec, Plan};
+use support::paste::Unwrapper;
 
 /// Merges the logs.
 pub(super) fn merge_logs<S: Source>(

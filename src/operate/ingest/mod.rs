@@ -295,13 +295,14 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
+    use sampling::fuzz;
 
     /// Returns logs of a cluster node, a master and a sentinel.
     fn logs() -> [String; 3] {
         ["example_S1_nt2000/n1.log", "example_T1_2000/m1.log", "example_T1_2000/s2.log"].map(
             |file| {
-                let path = format!("{}/tests/fixtures/oracle/{file}", env!("CARGO_MANIFEST_DIR"));
+                let path =
+                    format!("{}/../../tests/fixtures/oracle/{file}", env!("CARGO_MANIFEST_DIR"));
                 std::fs::read_to_string(path).expect("a log")
             },
         )

@@ -3,8 +3,8 @@
 use super::scan::{SkippedLine, is_start_up};
 use super::source::{Source, read_beginning};
 use engine::base::{Bilingual, Error, error, listed, localized, text, tr};
-use engine::redis_output::paste::KubernetesFile;
 use engine::trace::{NodeId, read};
+use support::paste::KubernetesFile;
 
 /// Returns the error for a text without any line of a server.
 pub(super) fn not_a_log(log: &impl Source, first: Option<&SkippedLine>) -> Error {

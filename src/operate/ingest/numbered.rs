@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::source::{Source, read_beginning};
 use engine::base::{Error, error};
-use engine::redis_output::paste::{are_line_numbers, log::Unwrapper};
 use engine::trace::read::line;
+use support::paste::{Unwrapper, are_line_numbers};
 
 /// Number of log lines to look at.
 const SAMPLE_LINES: usize = 50;

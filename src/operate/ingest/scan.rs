@@ -10,8 +10,8 @@ use super::writers::{PidHistory, Writers};
 use super::{Source, meanings::has_meaning, meanings::meaning, numbered::has_line_numbers};
 use engine::base::{Bilingual, Error, text};
 use engine::redis::registry::Registry;
-use engine::redis_output::paste::log::Unwrapper;
 use engine::trace::read::{self, Line, is_broken, line};
+use support::paste::Unwrapper;
 
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
 /// identified by elimination.

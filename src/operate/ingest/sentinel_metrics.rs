@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::support::metrics::{Metrics, round1};
 use engine::trace::LogLevel;
+use support::{Metrics, round1};
 
 /// A log line.
 #[derive(Clone, Debug, PartialEq)]

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::{fs::File, sync::Arc};
 
 use super::{Log, gunzip::Gunzip};
-use crate::support::files::{decode_stream, lookalike::plain, nul_error};
 use engine::base::{Error, error, text};
-use engine::redis_output::paste::log::Unwrapper;
 use engine::trace::read::line;
+use support::lookalike::plain;
+use support::paste::Unwrapper;
+use support::{decode_stream, nul_error};
 
 /// Maximum size of a log in bytes.
 pub const MAX_LOG_BYTES: u64 = 16 << 30;
@@ -127,7 +128,7 @@ impl LogFile {
         let name = path
             .file_name()
             .map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
-        crate::support::files::note_input(path);
+        support::note_input(path);
         let part = LogPart { path: path.to_path_buf(), len: meta.len(), spooled: None };
         Ok(LogFile { name: plain(stem(&name)).trim().into(), parts: vec![part] })
     }

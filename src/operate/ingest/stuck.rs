@@ -4,8 +4,7 @@
 use super::groups::{GroupJudge, HostAndView};
 use super::verdict::{Harm, LogProblem, Quote};
 use super::views::{AttemptStep, LoggedView};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::obstacle::{Drawback, Heir, LostMaster, Obstacle};
+use analysis::{Drawback, Gate, Heir, LostMaster, Obstacle};
 use engine::base::tr;
 use engine::trace::sentinel::Kind;
 

@@ -1,12 +1,10 @@
 //! The state of a deployment when its logs end, and the lines that show it.
 
 use super::elapsed;
-use crate::analysis::advice::standing::Writes;
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::obstacle::LostMaster;
-use crate::slot::SLOTS;
+use analysis::{Gate, LostMaster, Writes};
 use engine::base::Dur;
 use engine::trace::{HostId, sentinel::SentinelEvent};
+use slot::SLOTS;
 
 /// A line of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,8 +10,8 @@ use super::process::LoggedProcess;
 use super::servers::LoggedServers;
 use super::verdict::{Harm, LogProblem, Quote};
 use super::{distance, elapsed};
-use crate::support::report::counted;
 use engine::base::{Dur, listed, tr};
+use support::counted;
 
 /// A loss of data, with the lines of the master, of its replicas, or of both.
 pub(super) struct Wipe<'a> {

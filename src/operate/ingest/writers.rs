@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::scan::is_start;
-use engine::redis_output::paste::line_number;
 use engine::trace::read::Line;
+use support::paste::line_number;
 
 /// Processes in different containers often share a lower pid.
 const LOWEST_DISTINCT_PID: u32 = 1000;

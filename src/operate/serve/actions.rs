@@ -1,13 +1,12 @@
 //! The control commands that act on the deployment: faults, and requests to nodes.
 
 use super::{Server, control::ControlRequest, failover, help::command_names};
-use crate::scenario::console::{self, Request, VERBS, checks};
-use crate::scenario::real;
 use engine::base::{Dur, Error, Id as _, Lang};
 use engine::resp::{Value, quote_if_odd};
 use engine::trace::HostId;
 use engine::world::plan::{Action, Plan};
 use engine::world::{World, probe::view::Process};
+use scenario::{Request, VERBS, checks};
 
 /// How long a control command waits for a node to start or to reply, in simulated time.
 const MAX_WAIT: Dur = Dur::secs(1);
@@ -22,7 +21,8 @@ impl Server {
     ) -> Result<Value, Error> {
         let plan = &self.world.plan;
         let line = console_line(request, plan)?;
-        let parsed = console::parse_among(&line, &command_names(), plan, request.node.unwrap_or(0));
+        let parsed =
+            scenario::parse_among(&line, &command_names(), plan, request.node.unwrap_or(0));
         let verb = &request.verb;
         match parsed.map_err(|why| why.to_string_in(Lang::En))? {
             Request::Do(actions) => self.run_actions(actions),
@@ -62,7 +62,8 @@ impl Server {
     /// Rejects actions that only simulated servers support, if the servers are real.
     fn check_real_servers(&self, actions: &[Action]) -> Result<(), Error> {
         if let Some(program) = self.world.plan.real_program()
-            && let Some(why) = actions.iter().find_map(|action| real::of_action(action, program))
+            && let Some(why) =
+                actions.iter().find_map(|action| scenario::obstacle_of_action(action, program))
         {
             return Err(Error::new(format!("real servers cannot do this: {why}")));
         }

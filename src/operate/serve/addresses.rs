@@ -6,10 +6,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use mio::{Registry, Token};
 
 use super::{listener::Listener, programs::is_spare};
-use crate::scenario::is_stand_in;
 use engine::base::{Error, error, text, tr};
 use engine::params::Config;
 use engine::world::plan::{NodeSpec, Plan};
+use scenario::is_stand_in;
 
 /// Returns one listener per node, followed by one for the control port.
 pub(super) fn open_listeners(

@@ -67,7 +67,7 @@ fn parse_thousandths(text: &str) -> Option<u64> {
 
 /// What `--speed` and the control command `speed` choose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Speed {
+pub enum Speed {
     /// Runs in real time, but skips a failover that clients wait for.
     Auto,
     Paced(Pace),
@@ -75,14 +75,14 @@ pub(crate) enum Speed {
 
 impl Speed {
     /// Parses `auto`, or a pace.
-    pub(crate) fn read(word: &str) -> Result<Speed, Error> {
+    pub fn read(word: &str) -> Result<Speed, Error> {
         if word == "auto" {
             return Ok(Speed::Auto);
         }
         Pace::read_among(word, &["real", "auto", "leap", "stop"]).map(Speed::Paced)
     }
 
-    pub(crate) fn pace(self) -> Pace {
+    pub fn pace(self) -> Pace {
         match self {
             Speed::Auto => Pace::REAL,
             Speed::Paced(pace) => pace,

@@ -7,10 +7,10 @@ use mio::net::TcpStream;
 use super::conversation::{Conversation, begins_with};
 use super::maintenance::Notifications;
 use super::output::ReplyBuffer;
-use crate::support::platform::SHORT_READ_DRAINS_SOCKET;
 use engine::base::SimTime;
 use engine::redis::{Message, pubsub::message_reply};
 use engine::resp::{ProtocolError, RequestReader, Value};
+use support::SHORT_READ_DRAINS_SOCKET;
 
 /// Maximum number of bytes per read. It decides how many replies can pile up between two writes.
 /// redis: server.h PROTO_IOBUF_LEN @7.0.15

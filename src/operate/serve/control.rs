@@ -5,12 +5,11 @@ use std::path::Path;
 
 use super::listings::format_seconds;
 use super::{Pace, Server, Speed, failover, help, text};
-use crate::scenario::Directives;
-use crate::scenario::console::time::parse_time;
-use crate::slot::key_slot;
 use engine::base::{Dur, Error, Id as _};
 use engine::resp::{Protocol, Value};
 use engine::world::plan::Action;
+use scenario::{Directives, parse_time};
+use slot::key_slot;
 
 /// The number of events that `events` lists by default.
 const DEFAULT_EVENTS: usize = 20;

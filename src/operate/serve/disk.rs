@@ -7,13 +7,13 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::support::files::replace_without_sync;
 use engine::base::{Bytes, Error};
 use engine::params::{Config, SentinelConf, rewrite};
 use engine::redis::bus::nodes_conf::{NodesFile, NodesImage};
 use engine::redis::data::files::manifest::{Manifest, file_name};
 use engine::redis::data::files::{rdb::RdbFile, replay};
 use engine::redis::{AofImage, Disk, DiskWrite, Rdb, Refused, StoredData, registry::Registry};
+use support::replace_without_sync;
 
 /// The directory that holds a node's files.
 #[derive(Debug)]
@@ -237,7 +237,7 @@ impl NodeFolder {
 }
 
 fn can_be_executed(path: &Path) -> bool {
-    fs::metadata(path).is_ok_and(|file| crate::support::platform::files::is_executable(&file))
+    fs::metadata(path).is_ok_and(|file| support::is_executable(&file))
 }
 
 /// Reads a file. Returns `None` if it does not exist.

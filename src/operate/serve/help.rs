@@ -1,9 +1,9 @@
 //! The names and descriptions of the control commands.
 
 use super::text;
-use crate::scenario::console::VERBS;
 use engine::base::Lang;
 use engine::resp::Value;
+use scenario::VERBS;
 
 /// A command that only `slotscope serve` has. All others are shared with the player's console.
 struct ServeCommand {

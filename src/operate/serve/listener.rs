@@ -50,7 +50,7 @@ impl Listener {
     /// # Errors
     /// The address is in use or not available.
     pub fn closed_if_free(at: SocketAddr, token: Token) -> io::Result<Listener> {
-        crate::support::platform::check_address(at)?;
+        support::check_address(at)?;
         Ok(Listener::closed(at, token))
     }
 

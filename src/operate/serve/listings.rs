@@ -1,10 +1,10 @@
 //! The replies to the control commands `nodes` and `events`.
 
 use super::{Server, programs::is_spare, text};
-use crate::support::report::{Column, Report, Screen, Table};
 use engine::base::{Dur, Id as _};
 use engine::resp::Value;
 use engine::trace::{HostId, text::headline};
+use support::{Column, Report, Screen, Table};
 
 /// Wide enough that no row of the table of nodes is wrapped.
 const TABLE_WIDTH: usize = 1000;

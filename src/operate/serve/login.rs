@@ -12,7 +12,7 @@ const WRONGPASS: &str = "WRONGPASS the control port takes the password of a node
 
 impl Server {
     /// Lets the control port accept this key as well as the nodes' passwords.
-    pub(crate) fn accept_control_key(&mut self, key: String) {
+    pub fn accept_control_key(&mut self, key: String) {
         self.control_key = Some(key);
     }
 

@@ -43,7 +43,7 @@ const DEFAULT_SHARDS: &str = r#"["1"]"#;
 impl Server {
     /// Lets clients use CLIENT MAINT_NOTIFICATIONS to subscribe to messages about planned
     /// maintenance.
-    pub(crate) fn enable_maintenance_notifications(&mut self) {
+    pub fn enable_maintenance_notifications(&mut self) {
         self.maintenance = Some(Maintenance::default());
     }
 

@@ -53,8 +53,6 @@ use self::notes::Notes;
 use self::outage::OutageSkipper;
 use self::record::{OUTSIDE, Record};
 use self::{clock::Clock, programs::Programs, steps::PendingStep};
-use crate::scenario::save::with_outside_client;
-use crate::scenario::{Directives, Scenario, Source};
 use engine::base::Address;
 use engine::base::{Error, Id as _, Lang, SimTime, error, text};
 use engine::redis::tools::clients::ClientSpec;
@@ -63,8 +61,9 @@ use engine::resp::Value;
 use engine::trace::{HostId, Level};
 use engine::world::plan::{ClientPlan, Place, Plan};
 use engine::world::{World, host::Power};
+use scenario::{Directives, Scenario, Source, with_outside_client};
 
-pub(crate) use self::{client::send_with_password, clock::Speed};
+pub use self::{client::send_with_password, clock::Speed};
 pub use self::{clock::Pace, record::MAX_RECORD};
 pub use output::MAX_UNSENT;
 
@@ -210,12 +209,12 @@ impl Server {
         &self.world.plan
     }
 
-    pub(crate) fn world(&self) -> &World {
+    pub fn world(&self) -> &World {
         &self.world
     }
 
     /// Returns whether the nodes are programs that join and leave.
-    pub(crate) fn has_programs(&self) -> bool {
+    pub fn has_programs(&self) -> bool {
         self.programs.is_some()
     }
 
@@ -223,7 +222,7 @@ impl Server {
         self.listeners.last().map_or(0, |listener| listener.address().port())
     }
 
-    pub(crate) fn set_speed(&mut self, speed: Speed) {
+    pub fn set_speed(&mut self, speed: Speed) {
         self.clock.restart(Some(speed.pace()), self.world.now());
         self.outage_skipper = (speed == Speed::Auto).then(OutageSkipper::default);
     }
@@ -233,7 +232,7 @@ impl Server {
     ///
     /// # Errors
     /// Fails if the sockets cannot be polled.
-    pub(crate) fn run_watched(
+    pub fn run_watched(
         mut self,
         stop: &AtomicBool,
         mut watch: impl FnMut(&World),

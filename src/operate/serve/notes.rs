@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use super::Server;
 use super::output::{MAX_UNSENT, Overflow};
-use crate::support::files::size;
 use engine::base::tr;
 use engine::params::{ignored_in_command, without_effect};
+use support::size;
 
 pub(super) struct Notes {
     shown: BTreeSet<String>,
@@ -23,7 +23,7 @@ impl Notes {
 
 impl Server {
     /// Sets the function that shows notes.
-    pub(crate) fn show_notes(&mut self, show: fn(&str)) {
+    pub fn show_notes(&mut self, show: fn(&str)) {
         self.notes.show = show;
     }
 

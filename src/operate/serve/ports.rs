@@ -2,17 +2,16 @@
 //!
 //! The scenario's text is changed, not its plan, so that a saved session has the same addresses.
 
-use crate::support::ports::Ports;
 use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr};
 
 use toml::{Table, Value};
 
-use crate::scenario::vary::edit::{self, KeyEdit};
-use crate::scenario::{self, Scenario, Source, document::Document};
-use crate::support::platform::check_address;
 use engine::base::{Error, error, text, tr};
 use engine::world::plan::NodeSpec;
+use scenario::edit::{self, KeyEdit};
+use scenario::{Document, Scenario, Source};
+use support::{Ports, check_address};
 
 /// The keys that name files with addresses in them.
 const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
@@ -20,7 +19,7 @@ const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
 const MAX_PORTS: usize = 1000;
 
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
-pub(crate) fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
+pub fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
     let ports = Ports::consecutive(count.clamp(1, MAX_PORTS), |port| !is_in_use(port, ips))?;
     Ok(ports.numbers[0])
 }
@@ -32,7 +31,7 @@ fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {
 
 /// Returns the scenario with its servers, and then its sentinels, on the ports from `first` on.
 /// Zero finds free ports. Also returns notes about what may still have an old port.
-pub(crate) fn move_to(scenario: Scenario, first: u16) -> Result<(Source, Vec<String>), Error> {
+pub fn move_to(scenario: Scenario, first: u16) -> Result<(Source, Vec<String>), Error> {
     let mut source = scenario.source;
     let nodes = &scenario.plan.nodes;
     let first = match first {
@@ -43,7 +42,7 @@ pub(crate) fn move_to(scenario: Scenario, first: u16) -> Result<(Source, Vec<Str
     let mut document = Document::parse(&source.text)?;
     let notes = set_ports(&mut document.file, nodes, first).map_err(|it| it.at(&source.shown))?;
     source.text = document.into_text();
-    if scenario::library::has(&source.shown) {
+    if library::has(&source.shown) {
         // The text is not the built-in one any more.
         source.shown.clone_from(&source.name);
     }

@@ -3,11 +3,10 @@
 
 use std::path::Path;
 
-use crate::scenario::save::{Run, with_outside_client};
-use crate::scenario::{Directives, Named, Secrets, Source, named};
 use engine::base::{Dur, Error};
 use engine::redis::tools::clients::session::{ClientAction, Session, TimedAction};
 use engine::world::plan::Action;
+use scenario::{Directives, Named, Run, Secrets, Source, named, with_outside_client};
 
 /// Name of the simulated client that represents all real clients.
 pub const OUTSIDE: &str = "outside";
@@ -110,12 +109,12 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::scenario::parse;
     use engine::base::SimTime;
     use engine::redis::request::request;
     use engine::trace::Level;
     use engine::world::World;
     use engine::world::plan::{Plan, Step};
+    use scenario::parse;
 
     const TEXT: &str = r#"
         title = "t"
@@ -192,7 +191,7 @@ mod tests {
             let folder = tempfile::tempdir().expect("a folder");
             let file = folder.path().join("saved.toml");
             record.save(&source, Directives::Known, 1, Dur::secs(8), &file).expect("it is saved");
-            let saved = crate::scenario::load(&file).expect("a scenario").plan;
+            let saved = scenario::load(&file).expect("a scenario").plan;
             assert_eq!(format!("{:?}", saved.steps), format!("{:?}", served.steps));
         }
     }

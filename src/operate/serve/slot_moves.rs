@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::slot::SlotSet;
 use engine::trace::{Fact, HostId};
 use engine::world::World;
+use slot::SlotSet;
 
 #[derive(Debug, Default)]
 pub(super) struct SlotMoves {

@@ -6,10 +6,9 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::support::files::{lock_within, path_error};
-use crate::support::platform::files::{create_private_dir, open_private};
 use engine::base::Error;
 use engine::base::error;
+use support::{create_private_dir, lock_within, open_private, path_error};
 
 /// The file that holds the control port and the secret. The deployment keeps it locked while
 /// running.

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::instance::{ASKED, Instance, Instances as _};
 use super::rearrange::USUAL_PRIORITY;
 use super::sentinels::{Part, Process, Watch};
-use crate::operate::what_if::evidence::{
+use crate::what_if::evidence::{
     Address, Evidence, Fields, Gap, NumberedRecord, Reading, RecordFlag, Witness,
     missing_replies_error,
 };
-use crate::support::files::lookalike;
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
 use engine::redis::sentinel::max_link_down;
-use engine::redis_output::paste::clean;
+use support::lookalike;
+use support::paste::clean;
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;

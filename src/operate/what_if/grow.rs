@@ -10,9 +10,9 @@ use super::moves::{Deed, Move};
 use super::procedure::cluster::ClusterChange;
 use super::procedure::order::running_replicas;
 use super::rearrange::{NEW_HOST, THIRD_HOST};
-use crate::slot::SLOTS;
 use engine::base::tr;
 use engine::redis::rules::majority;
+use slot::SLOTS;
 
 /// Minimum number of masters with slots for an automatic failover.
 pub(super) const MIN_MASTERS: usize = 3;
@@ -139,10 +139,7 @@ mod tests {
 
     fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
         let (tasks, after) = add_masters(layout)?;
-        Some((
-            crate::operate::what_if::procedure::cluster::procedure(layout, &tasks).commands(),
-            after,
-        ))
+        Some((crate::what_if::procedure::cluster::procedure(layout, &tasks).commands(), after))
     }
 
     fn fatal(layout: &Layout) -> usize {

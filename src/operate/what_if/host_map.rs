@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::support::files::lookalike::{self, ascii, is_wide_separator};
-use crate::support::files::table::{Header, Row, Shape, normalized_name, whole_number};
 use engine::base::{Bilingual, Error, error, listed, text};
 use engine::redis_output::{NodeName, check_limits};
+use support::lookalike;
+use support::lookalike::{ascii, is_wide_separator};
+use support::table::{Header, Row, Shape, normalized_name, whole_number};
 
 /// The columns that are read, in the order of [`COLUMNS`].
 #[derive(Clone, Copy)]

@@ -5,11 +5,11 @@ use super::compare::most_credible;
 use super::instance::{Instance, Instances};
 use super::places::{place, reject_twins};
 use super::read::read;
-use crate::operate::what_if::evidence::{Gap, Reading};
-use crate::support::files::lookalike;
+use crate::what_if::evidence::{Gap, Reading};
 use engine::base::{Error, Lang};
 use engine::redis::rules::Version;
-use engine::redis_output::{NodesText, paste};
+use engine::redis_output::NodesText;
+use support::{lookalike, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
@@ -60,7 +60,7 @@ impl Layout {
     }
 
     /// Like [`Layout::read`], for a text that has been read. The notes are in `lang`.
-    pub(crate) fn of(reading: &Reading<'_>, lang: Lang) -> Result<Layout, Vec<Error>> {
+    pub fn of(reading: &Reading<'_>, lang: Lang) -> Result<Layout, Vec<Error>> {
         let Reading { name, text, evidence, views, left_out } = reading;
         let (views, note) = lang.scope(|| views.latest(left_out.as_ref()));
         if views.is_empty() {
@@ -87,14 +87,14 @@ impl Layout {
     }
 
     /// Applies a host map. See [`place`] for its format and its errors.
-    pub(crate) fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+    pub fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
         let instances = self.members.iter_mut().map(|member| &mut member.instance);
         self.notes.extend(place(name, text, instances.collect(), lang)?);
         Ok(())
     }
 
     /// Makes each replica of a replica follow the master at the top. A loop has none.
-    pub(crate) fn flatten_chains(&mut self) {
+    pub fn flatten_chains(&mut self) {
         let masters = Vec::from_iter(self.members.iter().map(|member| member.master));
         for member in &mut self.members {
             let chain = std::iter::successors(member.master, |&node| masters[node]);
@@ -138,7 +138,7 @@ pub(super) mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
+    use sampling::fuzz;
 
     /// Returns CLUSTER NODES output for a cluster with one replica per master. Each node has its
     /// own IP address.

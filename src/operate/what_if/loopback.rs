@@ -47,7 +47,7 @@ fn on_loopback(members: &mut [Member]) -> impl Iterator<Item = &mut Instance> {
 }
 
 /// The nodes with a loopback address, whose host had to be guessed.
-pub(crate) struct GuessedHosts<'a> {
+pub struct GuessedHosts<'a> {
     names: String,
     /// The hosts that they may run on. If there is none, they have a host of their own.
     hosts: &'a [String],

@@ -8,8 +8,8 @@ use serde::Serialize;
 use super::instance::Instance;
 use super::layout::Layout;
 use super::shards::{LossSummary, Shards};
-use crate::support::report::{counted, grouped};
 use engine::base::tr;
+use support::{counted, grouped};
 
 /// The type of a [`Unit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -74,7 +74,7 @@ pub struct Verdict {
 
 /// Returns whether two units should be checked as a double failure. They must be of the same kind
 /// and have no nodes in common, apart from nodes whose host is unknown.
-pub(crate) fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
+pub fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
     a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|node| unplaced.contains(node))
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn verdict(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) 
 
 /// Why a failure has its class, for the report.
 #[derive(Default)]
-pub(crate) struct ClassReason {
+pub struct ClassReason {
     /// Names no node, so that similar failures share it. Empty if the class says it all.
     pub general: String,
     pub specific: String,

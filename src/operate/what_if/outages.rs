@@ -1,10 +1,10 @@
 //! The outages that several simulations of one failure have had.
 
-use crate::support::quantiles::{Position, position, sorted};
+use support::{Position, position, sorted};
 
 /// For how long clients could not write in one simulation.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub(crate) enum Downtime {
+pub enum Downtime {
     Ms(f64),
     /// The deployment had not recovered when the simulation ended.
     Endless,
@@ -20,7 +20,7 @@ impl Downtime {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Outages {
+pub struct Outages {
     /// The outages that ended, in ascending order.
     ended_ms: Vec<f64>,
     endless: usize,

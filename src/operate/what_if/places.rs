@@ -5,10 +5,9 @@ use std::net::IpAddr;
 
 use super::host_map::{self, HostMapLine, known_columns};
 use super::instance::{ASKED, Instance, Place};
-use crate::support::files::lookalike;
-use crate::support::report::abbreviated_names;
 use engine::base::{Bilingual, Error, Lang, error, text};
-use engine::redis_output::paste::without_colours;
+use support::paste::without_colours;
+use support::{abbreviated_names, lookalike};
 
 /// The expected format of a line, for error messages.
 const LINE_FORMAT: &str = "`NODE HOST [RACK [ZONE]]`";

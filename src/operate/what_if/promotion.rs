@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::evidence::{Address, Evidence, HELLO, Hindrance, Witness};
 use super::instance::Instances as _;
 use super::sentinels::{Part, Watch};
-use crate::support::files::{printable, shell_quote};
 use engine::base::tr;
+use support::{printable, shell_quote};
 
 #[derive(Clone)]
-pub(crate) struct HinderedServer {
+pub struct HinderedServer {
     address: String,
     pub hindrance: Hindrance,
 }
 
 /// The running servers that have a hindrance, by their position in the [`Watch`].
-pub(crate) struct Promotions(BTreeMap<usize, HinderedServer>);
+pub struct Promotions(BTreeMap<usize, HinderedServer>);
 
 impl Promotions {
     pub fn of_replies(watch: &Watch, evidence: &Evidence) -> Promotions {
@@ -197,7 +197,7 @@ impl HinderedServer {
 }
 
 /// Says how to get the replies that a text lacks.
-pub(crate) fn ask_live() -> String {
+pub fn ask_live() -> String {
     tr!(
         "Ask all processes, with `redis://HOST:PORT` or --collect.",
         "请用 `redis://HOST:PORT` 或 --collect 询问所有进程。"

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 /// The result of simulating failures again with the suggested changes. This is also its JSON.
 #[derive(Clone, Copy, Default, Serialize)]
-pub(crate) struct Proof {
+pub struct Proof {
     pub losses: usize,
     pub served_again: usize,
 }

@@ -7,11 +7,11 @@ use super::evidence::Address;
 use super::instance::Instance;
 use super::layout::{Layout, Member};
 use super::loopback::{guess_hosts_of_loopback_nodes, place_loopback_nodes};
-use crate::slot::SLOTS;
-use crate::support::report::grouped;
 use engine::base::{Error, error, tr};
 use engine::redis::rules::Version;
 use engine::redis_output::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot, is_loopback};
+use slot::SLOTS;
+use support::grouped;
 
 /// The address to assume for a node that does not know its own address yet.
 const DEFAULT_IP: &str = "127.0.0.1";

@@ -18,7 +18,7 @@ use engine::redis::rules::majority;
 /// Placeholder name for a new host in the suggested changes.
 pub const NEW_HOST: &str = "another host";
 /// Placeholder name for a second new host.
-pub(crate) const THIRD_HOST: &str = "a third host";
+pub const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
 pub(super) const USUAL_PRIORITY: u32 = 100;
 /// The priority of a replica that has to be promoted before all others.
@@ -319,7 +319,7 @@ fn outage_around_master(watch: &Watch, seed: u64) -> Option<f64> {
 mod tests {
     use super::super::sentinels::tests::text;
     use super::*;
-    use crate::operate::what_if::procedure::sentinel::procedure;
+    use crate::what_if::procedure::sentinel::procedure;
 
     fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
         procedure(watch, changes).commands()

@@ -27,7 +27,7 @@ impl Watch {
     }
 
     /// Returns a model of the layout. `None` if it does not form.
-    pub(crate) fn world(&self) -> Option<World> {
+    pub fn world(&self) -> Option<World> {
         let mut w = World::new(Arc::new(self.plan()), 1, Level::Headline);
         if !w.run_until_formed() {
             return None;
@@ -37,7 +37,7 @@ impl Watch {
     }
 
     /// Returns the nodes of [`Watch::world`] that are down after a loss.
-    pub(crate) fn nodes(&self, lost: &BTreeSet<usize>) -> Vec<HostId> {
+    pub fn nodes(&self, lost: &BTreeSet<usize>) -> Vec<HostId> {
         nodes(&(lost | &self.down()))
     }
 

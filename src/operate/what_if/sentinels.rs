@@ -11,11 +11,12 @@ use super::answers::read;
 use super::instance::{ASKED, Instance, Instances};
 use super::loss::{Class, ClassReason, Unit};
 use super::places::{place, reject_twins};
-use crate::analysis::explain::{sentinel::NO_NEW_CLIENTS, watch::votes_needed};
-use crate::operate::what_if::evidence::{Reading, is_about_sentinels};
-use crate::support::report::counted;
+use crate::what_if::evidence::{Reading, is_about_sentinels};
+use analysis::sentinel::NO_NEW_CLIENTS;
+use analysis::votes_needed;
 use engine::base::{Error, Lang, tr};
 use engine::redis::rules::Version;
+use support::counted;
 
 /// The type of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -150,21 +151,21 @@ impl Watch {
     ///
     /// # Errors
     /// Returns all errors, with their line numbers.
-    pub(crate) fn of(reading: &Reading<'_>, lang: Lang) -> Result<Watch, Vec<Error>> {
+    pub fn of(reading: &Reading<'_>, lang: Lang) -> Result<Watch, Vec<Error>> {
         let watch = lang.scope(|| read(reading))?;
         reject_twins(reading.name, watch.instances().map(|it| it.place.host.as_str()))?;
         Ok(watch)
     }
 
     /// Applies a host map. See [`place`] for its format and its errors.
-    pub(crate) fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+    pub fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
         let instances = self.processes.iter_mut().map(|process| &mut process.instance);
         self.notes.extend(place(name, text, instances.collect(), lang)?);
         Ok(())
     }
 
     /// Returns the entries of `notes` in JSON that are about unusual data and assumptions.
-    pub(crate) fn json_notes(&self) -> Vec<String> {
+    pub fn json_notes(&self) -> Vec<String> {
         let guess = self.instances().find(|it| it.known_host().is_none()).map(|instance| {
             format!(
                 "the place of the sentinel that was asked is unknown: it may run on {}. The worst \
@@ -175,13 +176,13 @@ impl Watch {
         guess.into_iter().chain(self.notes.iter().cloned()).collect()
     }
 
-    pub(crate) fn is_master_down(&self) -> bool {
+    pub fn is_master_down(&self) -> bool {
         self.processes_of(Part::Master).any(|process| process.instance.is_down)
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
     /// host was guessed, the reason mentions the guess.
-    pub(crate) fn judge_units(&self, units: &[Unit]) -> Judged {
+    pub fn judge_units(&self, units: &[Unit]) -> Judged {
         let mut judged =
             self.judge(&units.iter().flat_map(|unit| unit.nodes.iter().copied()).collect());
         if judged.class == Class::Fatal && self.is_guess(units) {
@@ -191,7 +192,7 @@ impl Watch {
     }
 
     /// Returns whether the queried sentinel is only assumed to run on one of these units.
-    pub(crate) fn is_guess(&self, units: &[Unit]) -> bool {
+    pub fn is_guess(&self, units: &[Unit]) -> bool {
         let is_guessed = |&index: &usize| {
             units.iter().any(|unit| unit.is_guess_for(index, &self.processes[index].instance))
         };
@@ -260,7 +261,7 @@ impl Watch {
     }
 
     /// Explains in the reader's language what happens when these processes fail.
-    pub(crate) fn reason(&self, lost: &BTreeSet<usize>) -> ClassReason {
+    pub fn reason(&self, lost: &BTreeSet<usize>) -> ClassReason {
         let survivors = self.survivors(lost);
         let Survivors { all, votes, needed, promotable, .. } = survivors;
         let sentinels = counted(all, "sentinel", "个哨兵");
@@ -296,7 +297,7 @@ pub(super) mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
+    use sampling::fuzz;
 
     fn record(pairs: &[(&str, &str)]) -> String {
         pairs.iter().map(|(k, v)| format!("{k}\n{v}\n")).collect()

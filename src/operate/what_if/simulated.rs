@@ -1,9 +1,7 @@
 //! Asks the deployment of a scenario what `what-if` would ask a real one.
 
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
-use crate::analysis::advice::standing::Standing;
-use crate::analysis::explain::{outage::names, waits_for};
-use crate::operate::what_if::{answers::MAX_HELLO_AGE_MS, instance::ASKED};
+use crate::what_if::{answers::MAX_HELLO_AGE_MS, instance::ASKED};
+use analysis::{Diagnosis, ProblemKind, Standing, names, waits_for};
 use engine::base::{Dur, Error, Id as _, error, text};
 use engine::check;
 use engine::redis::rules::Version;
@@ -12,7 +10,7 @@ use engine::trace::HostId;
 use engine::world::{World, plan::NodeSpec};
 
 /// A scenario's deployment, once it is formed.
-pub(crate) struct ScenarioDeployment {
+pub struct ScenarioDeployment {
     pub replies: String,
     /// Where each node runs, as a table for `--hosts`.
     pub hosts: String,

@@ -6,7 +6,6 @@
 //! from each equivalence class is simulated.
 
 use super::instance::Instances as _;
-use crate::support::job::Job;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::layout::Layout;
@@ -16,9 +15,9 @@ use super::proof::Proof;
 use super::shards::{Aftermath, LossSummary, Shards};
 use super::trial::{SMALL, Strike, fault_of, outages, outages_in};
 use super::trouble::{Examiner, Objection};
-use crate::support::parallel::{par_filter_map, par_map};
 use engine::base::{Error, listed};
 use engine::rerun::Workers;
+use support::{Job, par_filter_map, par_map};
 
 /// The loss of one or two units (nodes, hosts, racks or zones) and its effect. Holds no strings,
 /// because a survey can have a million cases.
@@ -303,7 +302,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Gives each case the examiner's verdict.
-    pub(crate) fn submit_to(&mut self, examiner: &mut Examiner, workers: &dyn Workers) {
+    pub fn submit_to(&mut self, examiner: &mut Examiner, workers: &dyn Workers) {
         if examiner.is_idle() {
             return;
         }
@@ -347,7 +346,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns why a case is fatal, if the layout would survive it.
-    pub(crate) fn objection(&self, case: &Case) -> Option<&Objection> {
+    pub fn objection(&self, case: &Case) -> Option<&Objection> {
         self.objections.get(&case.units)
     }
 
@@ -477,7 +476,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns whether the examiner has given a case another class than the layout would.
-    pub(crate) fn is_overruled(&self, case: &Case) -> bool {
+    pub fn is_overruled(&self, case: &Case) -> bool {
         self.shards.summarise_loss(&self.down_nodes(case.units)).class != case.summary.class
     }
 

@@ -11,8 +11,6 @@ use super::outages::{Downtime, Outages};
 use super::shards::Shards;
 use super::survey::Observer;
 use super::trouble::ip;
-use crate::slot::SlotSet;
-use crate::support::parallel::{par_filter_map, par_map, try_par_map};
 use engine::base::{Dur, Error, Id as _, SimTime, error};
 use engine::params::Config;
 use engine::redis::rules::Rules;
@@ -22,6 +20,8 @@ use engine::service::RunningAvailability;
 use engine::trace::{HostId, Level};
 use engine::world::plan::{Formation, NodeLayout, NodeSpec, Plan, Start};
 use engine::world::{FORMATION_LIMIT, World, net::NetModel};
+use slot::SlotSet;
+use support::{par_filter_map, par_map, try_par_map};
 
 /// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
 pub(super) const SMALL: usize = 100;
@@ -71,7 +71,7 @@ pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
     let mut plan = Plan {
         formation: Formation::Seats(layout.members.iter().map(node_layout).collect()),
         network: NetModel::LAN,
-        epoch_us: crate::scenario::EPOCH_US,
+        epoch_us: scenario::EPOCH_US,
         ..Plan::new("what if", (0..layout.members.len()).map(node).collect())
     };
     plan.is_settled = true;
@@ -140,7 +140,7 @@ pub(super) fn nodes(lost: &BTreeSet<usize>) -> Vec<HostId> {
 }
 
 /// Returns how a unit fails. Unlike a process that is killed, a machine closes no connections.
-pub(crate) fn fault_of(unit: &Unit) -> &'static StandardFault {
+pub fn fault_of(unit: &Unit) -> &'static StandardFault {
     if unit.kind == Kind::Node { &KILL } else { &HOST }
 }
 
@@ -171,7 +171,7 @@ pub(super) fn downtime(
 }
 
 /// Times one loss in a world. Trials are missing if `observer` cancels the job.
-pub(crate) fn outages_in(
+pub fn outages_in(
     w: &World,
     nodes: &[HostId],
     fault: &StandardFault,

@@ -5,10 +5,10 @@ use super::layout::Layout;
 use super::loss::{Class, Unit};
 use super::shards::Shards;
 use super::survey::Observer;
-use crate::support::parallel::par_map;
+use support::par_map;
 
 /// A temporary failure whose failovers make the loss of other units fatal.
-pub(crate) struct Weakening {
+pub struct Weakening {
     pub failed: Unit,
     /// The first unit whose loss has become fatal.
     pub first_fatal: Unit,

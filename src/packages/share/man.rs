@@ -11,7 +11,7 @@ const PROGRAM: &str = include_str!("../../../book/src/reference/program.md");
 
 /// Returns file names and texts. `date` is the release date.
 pub fn pages(date: &str) -> io::Result<Vec<(String, String)>> {
-    let mut program = slotscope::internal::cli::command().disable_help_subcommand(true);
+    let mut program = slotscope::internal::command().disable_help_subcommand(true);
     program.build();
     let mut pages = Vec::new();
     add(&mut pages, &program, None, date)?;
@@ -33,10 +33,8 @@ fn add(
         .subcommand_help_heading("COMMANDS")
         // clap_mangen prints no description for an option that `-h` hides.
         .mut_args(|arg| inline_possible_values(arg.hide_short_help(false)));
-    let version = format!(
-        "slotscope {}",
-        slotscope::internal::cli::command().get_version().unwrap_or_default()
-    );
+    let version =
+        format!("slotscope {}", slotscope::internal::command().get_version().unwrap_or_default());
     let man = Man::new(command).date(date).source(version).manual("Slotscope");
     let mut text = Vec::new();
     man.render_title(&mut text)?;

@@ -8,7 +8,7 @@ use engine::redis::server::commands::absent::is_unsupported;
 use engine::trace::HostId;
 use engine::world::{World, plan::Action, probe::view::Process};
 
-pub(crate) const NOT_FORMED: Localized =
+pub const NOT_FORMED: Localized =
     localized("Wait until all nodes are ready.", "请等所有节点就绪。");
 
 /// Checks that the words start with a command of Redis or Sentinel.
@@ -53,7 +53,7 @@ fn misspelt(typed: &str, meant: &str) -> Error {
 
 /// The actions of a line that change something, and the reasons why the others do not.
 #[derive(Debug, Default)]
-pub(crate) struct CheckedActions {
+pub struct CheckedActions {
     pub actions: Vec<Action>,
     pub needless: Vec<String>,
 }
@@ -62,7 +62,7 @@ pub(crate) struct CheckedActions {
 ///
 /// # Errors
 /// If a fault cannot have its result, such as pausing a dead node. No action should run then.
-pub(crate) fn check_faults(
+pub fn check_faults(
     world: &World,
     actions: Vec<Action>,
     lang: Lang,
@@ -169,10 +169,10 @@ fn why_no_effect_on(world: &World, node: &str, action: &Action) -> Option<NoEffe
     })
 }
 
-pub(crate) fn not_running(node: &str) -> Bilingual {
+pub fn not_running(node: &str) -> Bilingual {
     text!("{node} is not running.", "{node} 没有运行。")
 }
 
-pub(crate) fn paused(node: &str) -> Bilingual {
+pub fn paused(node: &str) -> Bilingual {
     text!("{node} is paused. Resume it first.", "{node} 已暂停，请先用 resume 让它继续。")
 }

@@ -90,7 +90,7 @@ fn check_kinds(world: &World, from: &str, to: &str) -> Result<(), Error> {
 }
 
 /// Runs the line if it is an `ls` command, and returns its output or its error.
-pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<String>, Error>> {
+pub fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<String>, Error>> {
     let mut words = line.split_whitespace();
     if words.next() != Some("ls") {
         return None;

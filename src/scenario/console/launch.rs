@@ -5,7 +5,7 @@
 
 use toml::Table;
 
-use crate::scenario::{Directives, Scenario, Source, console, document::Document};
+use crate::{Directives, Scenario, Source, console, document::Document};
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{Config, Source as DirectiveSource};
 use engine::world::plan::{NodeSpec, Plan};
@@ -59,7 +59,7 @@ impl LaunchOption {
 }
 
 /// A node that the scenario does not have yet.
-pub(crate) struct NewNode {
+pub struct NewNode {
     name: String,
     launch: Launch,
 }
@@ -163,7 +163,7 @@ impl Launch {
 }
 
 /// Returns the last number that has at least four digits, and can be a port.
-pub(crate) fn port_in_path(path: &str) -> Option<u16> {
+pub fn port_in_path(path: &str) -> Option<u16> {
     let numbers = path.rsplit(|c: char| !c.is_ascii_digit());
     numbers.filter(|it| it.len() >= 4).find_map(|it| it.parse().ok())
 }
@@ -219,7 +219,7 @@ pub(super) fn new_server_line(plan: &Plan) -> String {
 }
 
 /// Returns the nodes that a line would start, and that the plan lacks.
-pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> {
+pub fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> {
     let words = console::split_words(line).unwrap_or_default();
     let Some((verb, arguments)) = words.split_first() else { return Ok(Vec::new()) };
     Ok(match verb.as_str() {
@@ -293,11 +293,7 @@ impl NewNode {
 }
 
 /// Returns the scenario with these nodes, if `line` is valid for it.
-pub(crate) fn with_nodes(
-    source: &Source,
-    nodes: &[NewNode],
-    line: &str,
-) -> Result<Scenario, Error> {
+pub fn with_nodes(source: &Source, nodes: &[NewNode], line: &str) -> Result<Scenario, Error> {
     let mut document = Document::parse(&source.text)?;
     for node in nodes {
         document.add("node", node.table());

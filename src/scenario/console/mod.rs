@@ -28,12 +28,12 @@ pub(crate) mod verb_line;
 pub use completion::{complete, completions};
 
 use self::{shell_line::ShellLine, verb_line::VerbLine};
-use crate::scenario::{lesson::Lang, typed};
-use crate::slot::{SLOTS, key_slot};
-use crate::support::files::lookalike;
+use crate::{lesson::Lang, typed};
 use engine::base::{Error, Localized, error, localized};
 use engine::resp::split_args;
 use engine::world::plan::{Action, NodeSpec, Plan};
+use slot::{SLOTS, key_slot};
+use support::lookalike;
 
 /// The error for an unknown node names this many of the nodes.
 const MAX_LISTED_NODES: usize = 12;
@@ -57,7 +57,7 @@ pub enum Request {
 
 /// Parses a slot number. Text that is not a number is treated as a key, and its hash slot is
 /// returned.
-pub(crate) fn parse_slot(text: &str) -> Result<u16, Error> {
+pub fn parse_slot(text: &str) -> Result<u16, Error> {
     match text.parse::<u64>() {
         Ok(n) if n < u64::from(SLOTS) => Ok(n as u16),
         Ok(_) => Err(error!("Slots are numbered from 0 to 16383.", "槽的编号是 0 到 16383。")),
@@ -140,7 +140,7 @@ pub const VERBS: &[Verb] = verbs! {
 };
 
 /// Returns the lines that `help` prints. The faults come first.
-pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
+pub fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
     let absent: &[&str] = if is_cluster { &["redis-sentinel"] } else { &["slot"] };
     let verbs = VERBS.iter().filter(|verb| !absent.contains(&verb.word));
@@ -160,12 +160,12 @@ pub fn named(line: &str) -> Option<(&str, &str)> {
 ///
 /// # Errors
 /// Returns a message that explains what is wrong with the line.
-pub(crate) fn parse(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
+pub fn parse(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
     parse_command(&ShellLine::parse(line)?.command, plan, selected)
 }
 
 /// Like [`parse`], for the command of a [`ShellLine`].
-pub(crate) fn parse_command(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
+pub fn parse_command(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
     let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.word).collect();
     parse_among(line, &verbs, plan, selected)
 }
@@ -181,7 +181,7 @@ fn check_length(line: &str) -> Result<(), Error> {
 }
 
 /// Like [`parse_command`]. Suggests one of `verbs` for a misspelt command.
-pub(crate) fn parse_among(
+pub fn parse_among(
     line: &str,
     verbs: &[&str],
     plan: &Plan,
@@ -262,7 +262,7 @@ fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
 }
 
 /// Parses a time or a duration. Returns microseconds.
-pub(crate) fn parse_time(text: &str) -> Result<i64, Error> {
+pub fn parse_time(text: &str) -> Result<i64, Error> {
     time::parse_time(text).map_err(|_| {
         error!(
             "`{text}` is not a time: write 12.5, 250ms, 2m or -3",
@@ -289,7 +289,7 @@ mod tests {
     use super::*;
 
     fn plan() -> std::sync::Arc<Plan> {
-        let s = crate::scenario::load(Path::new("@/cluster/chapter-cluster.toml"));
+        let s = crate::load(Path::new("@/cluster/chapter-cluster.toml"));
         s.expect("a scenario of the program").plan
     }
 
@@ -330,7 +330,7 @@ mod tests {
         let Action::Cut { from, to, both } = &does("cut n1")[0] else { panic!("a cut") };
         assert_eq!((from.len(), to.len(), *both), (1, 6, true), "the client is cut off too");
         let one_way = Action::Cut { from: vec!["n1".into()], to: vec!["n2".into()], both: false };
-        assert_eq!(does(&crate::scenario::console::steps::line(&one_way)), [one_way]);
+        assert_eq!(does(&crate::console::steps::line(&one_way)), [one_way]);
         let Action::RedisCli { words, .. } = &does("redis-cli --cluster check {n1}")[0] else {
             panic!("redis-cli")
         };

@@ -29,7 +29,7 @@ enum Filter {
 
 /// What happens to the output of a command before it is shown.
 #[derive(Clone, Default)]
-pub(crate) struct Pipeline {
+pub struct Pipeline {
     /// The format that an option of redis-cli has chosen.
     pub(super) format: Option<Format>,
     filters: Vec<Filter>,
@@ -153,7 +153,7 @@ impl Filter {
 
 #[cfg(test)]
 mod tests {
-    use crate::scenario::console::shell_line::ShellLine;
+    use crate::console::shell_line::ShellLine;
 
     const REPLY: [&str; 5] = [
         "1) \"master\"",

@@ -8,7 +8,7 @@ const FAMILIES: [&str; 3] = ["redis", "valkey", "keydb"];
 pub(super) const WATCH: &str = "watch ";
 
 /// Removes a shell's prompt, `sudo` and the folder of a program, and calls it by Redis's name.
-pub(crate) fn without_prefix(line: &str) -> String {
+pub fn without_prefix(line: &str) -> String {
     let line = without_shell_prompt(line.trim());
     let (first, rest) = split_first_word(line);
     if first == "watch" {

@@ -39,7 +39,7 @@ pub(super) fn tutorial_sentinel(plan: &Plan, port: &str) -> Option<usize> {
 }
 
 /// Says that no node has an address, and lists their ports.
-pub(crate) fn nobody_listens(plan: &Plan, address: &str) -> Bilingual {
+pub fn nobody_listens(plan: &Plan, address: &str) -> Bilingual {
     let nodes = plan.nodes.iter().filter(|node| !node.name.is_empty()).take(MAX_LISTED_NODES);
     let mut places = Vec::new();
     for node in nodes {
@@ -137,7 +137,7 @@ fn command_for_directive(words: &[String]) -> Option<String> {
 }
 
 /// Returns whether a line is empty, or only a comment.
-pub(crate) fn is_blank(line: &str) -> bool {
+pub fn is_blank(line: &str) -> bool {
     let line = line.trim();
     line.is_empty() || line.starts_with('#')
 }
@@ -154,12 +154,12 @@ fn as_redis_cli(arguments: &[String]) -> String {
     if arguments.is_empty() { line + " check n1" } else { line }
 }
 
-pub(crate) fn is_node_id(word: &str) -> bool {
+pub fn is_node_id(word: &str) -> bool {
     word.len() == NODE_ID_DIGITS && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// Says what a tutorial assumes and this deployment lacks, after a command has got this output.
-pub(crate) fn hint_after_failure(
+pub fn hint_after_failure(
     action: &Action,
     output: &str,
     plan: &Plan,

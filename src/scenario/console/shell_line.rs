@@ -4,11 +4,11 @@
 use super::pipeline::{self, Pipeline};
 use super::prefix::{WATCH, split_first_word, without_prefix};
 use super::{check_length, cli_options, is_verb, named, shell, without_lookalikes};
-use crate::scenario::typed;
-use crate::slot::SLOTS;
+use crate::typed;
 use engine::base::{Error, error};
 use engine::redis::request::request;
 use engine::redis::server::command;
+use slot::SLOTS;
 
 /// The words that end a command in a shell, besides comments and pipes.
 const OPERATORS: [&str; 9] = ["&", "&&", ";", "<", ">", ">>", "2>&1", "2>/dev/null", ">/dev/null"];
@@ -23,7 +23,7 @@ const LEADING_WORDS: usize = 10;
 
 /// A line of the console, taken apart.
 #[derive(Default)]
-pub(crate) struct ShellLine {
+pub struct ShellLine {
     pub command: String,
     pub pipeline: Pipeline,
     /// The file that a line such as `tail -f redis.log` reads. Its program is in the pipeline.

@@ -1,7 +1,6 @@
 //! Formats actions as console commands.
 
 use super::time::seconds;
-use crate::scenario;
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::redis::request::request;
 use engine::redis::server::command::{self, CommandFlags};
@@ -32,7 +31,7 @@ pub fn line(action: &Action) -> String {
         Action::Heal { from, .. } if from.is_empty() => "heal".into(),
         Action::Heal { from, .. } => format!("heal {}", from.join(" ")),
         Action::Slow { from, extra, .. } => format!("slow {} {extra}", from.join(" ")),
-        Action::ClockJump { node, by_us } => format!("clock {node} {}", scenario::signed(*by_us)),
+        Action::ClockJump { node, by_us } => format!("clock {node} {}", crate::signed(*by_us)),
         Action::Busy { node, time } => format!("busy {node} {time}"),
         Action::DiskFull { node, full: true } => format!("fill-disk {node}"),
         Action::DiskFull { node, full: false } => format!("free-disk {node}"),
@@ -41,27 +40,27 @@ pub fn line(action: &Action) -> String {
             let error = error.as_deref().unwrap_or_default();
             format!("error {node} {command} {error}").trim_end().into()
         }
-        Action::Command { node, words } => format!("{node}> {}", scenario::command_line(words)),
-        Action::RedisCli { words, .. } => format!("redis-cli {}", scenario::command_line(words)),
+        Action::Command { node, words } => format!("{node}> {}", crate::command_line(words)),
+        Action::RedisCli { words, .. } => format!("redis-cli {}", crate::command_line(words)),
         Action::Remove { file } => {
-            format!("rm {}", scenario::command_line(std::slice::from_ref(file)))
+            format!("rm {}", crate::command_line(std::slice::from_ref(file)))
         }
         Action::Copy { from, to } => {
-            format!("cp {}", scenario::command_line(&[from.clone(), to.clone()]))
+            format!("cp {}", crate::command_line(&[from.clone(), to.clone()]))
         }
         Action::Say { text } => format!("say {text}"),
     }
 }
 
 /// Like [`line()`], but with the letters of all scripts as they were typed instead of escaped.
-pub(crate) fn echo(action: &Action) -> String {
+pub fn echo(action: &Action) -> String {
     let mut text = line(action);
     let (Action::Command { words, .. } | Action::RedisCli { words, .. }) = action else {
         return text;
     };
     let is_plain = |c: char| c.is_alphanumeric() || c.is_ascii_graphic() && !"\"'\\".contains(c);
     for word in words.iter().filter(|word| !word.is_ascii()) {
-        let escaped = scenario::command_line(std::slice::from_ref(word));
+        let escaped = crate::command_line(std::slice::from_ref(word));
         if word.chars().all(is_plain) {
             text = text.replace(&escaped, word);
         } else if word.chars().all(|c| is_plain(c) || c == ' ') {
@@ -72,7 +71,7 @@ pub(crate) fn echo(action: &Action) -> String {
 }
 
 /// Replaces placeholders such as `{n1.id}` with the node's name, where the console accepts it.
-pub(crate) fn with_names(line: &str) -> String {
+pub fn with_names(line: &str) -> String {
     let mut line = line.to_string();
     let is_about_nodes = line.contains("--cluster ") || line.to_lowercase().contains("> cluster ");
     if !is_about_nodes {
@@ -100,7 +99,7 @@ pub fn short(action: &Action) -> String {
 }
 
 /// Like [`short`], but faults are translated. Commands stay as they were typed.
-pub(crate) fn short_in(action: &Action, lang: Lang) -> String {
+pub fn short_in(action: &Action, lang: Lang) -> String {
     match lang {
         Lang::En => short(action),
         Lang::Zh => short_in_chinese(action),
@@ -108,7 +107,7 @@ pub(crate) fn short_in(action: &Action, lang: Lang) -> String {
 }
 
 /// Names the actions of one moment, such as `kill n1 n2`. Of many, it names the first.
-pub(crate) fn short_together(actions: &[&Action], lang: Lang) -> String {
+pub fn short_together(actions: &[&Action], lang: Lang) -> String {
     const MAX_NAMED: usize = 3;
     let first = actions[0];
     let is_alike =
@@ -124,7 +123,7 @@ pub(crate) fn short_together(actions: &[&Action], lang: Lang) -> String {
 }
 
 /// Returns whether two actions belong to one moment. Those of one line are microseconds apart.
-pub(crate) fn are_together(earlier: SimTime, later: SimTime) -> bool {
+pub fn are_together(earlier: SimTime, later: SimTime) -> bool {
     later.since(earlier) < Dur::ms(1)
 }
 
@@ -143,7 +142,7 @@ fn short_in_chinese(action: &Action) -> String {
         Action::Cut { from, .. } => format!("{} 断网", from.join("、")),
         Action::Heal { .. } => "恢复网络".into(),
         Action::Slow { from, extra, .. } => format!("{} 延迟 {extra}", from.join("、")),
-        Action::ClockJump { node, by_us } => format!("{node} 时钟 {}", scenario::signed(*by_us)),
+        Action::ClockJump { node, by_us } => format!("{node} 时钟 {}", crate::signed(*by_us)),
         Action::Busy { node, time } => format!("{node} 阻塞 {time}"),
         Action::DiskFull { node, full: true } => format!("{node} 磁盘写满"),
         Action::DiskFull { node, full: false } => format!("{node} 磁盘恢复"),
@@ -175,7 +174,7 @@ pub fn changes(action: &Action) -> bool {
 }
 
 /// Returns the times of the plan's steps that can change the run.
-pub(crate) fn change_times(plan: &Plan) -> impl Iterator<Item = Dur> {
+pub fn change_times(plan: &Plan) -> impl Iterator<Item = Dur> {
     let is_change = |action| changes(action) && !matches!(action, &Action::Say { .. });
     plan.steps.iter().filter(move |step| is_change(&step.action)).map(|step| step.at)
 }

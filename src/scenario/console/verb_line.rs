@@ -2,7 +2,7 @@
 
 use super::{Request, VERBS, find_node, node_names, parse_time, with_ip_and_port};
 use super::{files, launch::Launch, shell};
-use crate::scenario::typed;
+use crate::typed;
 use engine::base::{Dur, Error, error};
 use engine::redis::server::command;
 use engine::redis::tools::cli::{CommandLine, has_subcommand};
@@ -173,7 +173,7 @@ impl VerbLine<'_> {
     }
 }
 
-pub(crate) fn parse_duration(text: &str) -> Result<Dur, Error> {
+pub fn parse_duration(text: &str) -> Result<Dur, Error> {
     match u64::try_from(parse_time(text)?) {
         Ok(us) => Ok(Dur(us)),
         Err(_) => Err(error!("The duration must not be negative.", "时长不能是负数")),

@@ -12,27 +12,27 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::MAX_NODES;
-use crate::scenario::mixed_cluster::MixedCluster;
-use crate::scenario::mixes::{ShardMember, mixes};
-use crate::slot::SlotSet;
-use crate::support::report::{counted, grouped};
+use crate::mixed_cluster::MixedCluster;
+use crate::mixes::{ShardMember, mixes};
 use engine::base::{Dur, Error, error, tr};
 use engine::params::{Config, Source};
 use engine::redis::rules::Version;
+use slot::SlotSet;
+use support::{counted, grouped};
 
-pub(crate) use remarks::Remarks;
-pub(crate) use sentinels::{OwnSentinel, Sentinels};
-pub(crate) use settings::Settings;
+pub use remarks::Remarks;
+pub use sentinels::{OwnSentinel, Sentinels};
+pub use settings::Settings;
 
-pub(crate) const NODE_TIMEOUT: &str = "cluster-node-timeout";
+pub const NODE_TIMEOUT: &str = "cluster-node-timeout";
 
 /// Directives of redis.conf with their values.
-pub(crate) type Directives = BTreeMap<String, String>;
+pub type Directives = BTreeMap<String, String>;
 
 /// A deployment. Its nodes are in the order of scenarios: the masters, the first replica of each
 /// master, the second one, and so on.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Draft {
+pub struct Draft {
     /// The number of masters of a cluster. Without a cluster, there is one master.
     pub masters: Option<usize>,
     /// The number of replicas that every master has.
@@ -63,7 +63,7 @@ pub(crate) struct Draft {
 }
 
 /// A node of a real deployment.
-pub(crate) struct DraftNode {
+pub struct DraftNode {
     pub host: String,
     /// The index of its master.
     pub master: Option<usize>,
@@ -72,7 +72,7 @@ pub(crate) struct DraftNode {
 }
 
 /// The nodes of a draft that have the same role.
-pub(crate) struct NodeGroup {
+pub struct NodeGroup {
     /// The range of their names.
     pub names: String,
     /// A word for them, in the current language.

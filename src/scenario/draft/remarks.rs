@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::support::report::abbreviated_names;
 use engine::base::tr;
+use support::abbreviated_names;
 
 /// Sentences in the current language, the most important ones first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Remarks {
+pub struct Remarks {
     warnings: Vec<String>,
     left_out: Vec<String>,
     assumed: Vec<String>,

@@ -1,16 +1,16 @@
 //! The sentinels of a draft.
 
 use super::{Directives, Remarks};
-use crate::scenario::DEFAULT_MASTER_NAME;
-use crate::support::files::lookalike;
+use crate::DEFAULT_MASTER_NAME;
 use engine::base::tr;
 use engine::params::{MonitorConf, SentinelConf};
 use engine::redis::rules::{Version, majority};
+use support::lookalike;
 
 const MAX_QUORUM: i64 = 99;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Sentinels {
+pub struct Sentinels {
     pub count: usize,
     pub monitor: MonitorConf,
     pub version: Option<Version>,
@@ -22,7 +22,7 @@ pub(crate) struct Sentinels {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct OwnSentinel {
+pub struct OwnSentinel {
     pub conf: SentinelConf,
     pub version: Version,
     pub config: Directives,

@@ -11,7 +11,7 @@ const ABOUT_ACCESS: [&str; 6] = ["port", "bind", "announce", "protected", "endpo
 const IMPLIED: [&str; 3] = ["cluster-enabled", "replicaof", "loglevel"];
 
 #[derive(Default)]
-pub(crate) struct Settings {
+pub struct Settings {
     config: Config,
     /// The directives that were set, and have no effect in the simulator.
     pub without_effect: BTreeSet<String>,

@@ -2,12 +2,12 @@
 
 use super::toml::Toml;
 use super::{Directives, Draft, NODE_TIMEOUT, Sentinels};
-use crate::scenario::DEFAULT_MASTER_NAME;
-use crate::scenario::write::{directive_value, quoted, time};
-use crate::support::report::abbreviated_names;
+use crate::DEFAULT_MASTER_NAME;
+use crate::write::{directive_value, quoted, time};
 use engine::base::{Dur, tr};
 use engine::params::SentinelConf;
 use engine::redis::rules::Version;
+use support::abbreviated_names;
 
 const FAULT_AT: Dur = Dur::secs(5);
 /// The shortest time between the fault and the last step.

@@ -2,10 +2,8 @@
 
 use std::fmt::Display;
 
-use crate::scenario::write::{list, quoted};
-use crate::support::files::printable;
-use crate::support::report::DEFAULT_WIDTH;
-use crate::support::report::wrap::{padded, width, wrap};
+use crate::write::{list, quoted};
+use support::{DEFAULT_WIDTH, padded, printable, width, wrap};
 
 /// The column of comments that follow a key.
 const COMMENT_COLUMN: usize = 34;

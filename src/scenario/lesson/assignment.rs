@@ -43,7 +43,7 @@ impl Assignment {
     }
 
     /// Returns for each hint of the exercise the index of the fault that it is about, if any.
-    pub(crate) fn hint_topics(&self) -> Vec<Option<usize>> {
+    pub fn hint_topics(&self) -> Vec<Option<usize>> {
         let mut topics = Vec::new();
         for (i, fault) in self.faults.iter().enumerate() {
             topics.extend(fault.hints.iter().map(|_| Some(i)));
@@ -53,7 +53,7 @@ impl Assignment {
     }
 
     /// Converts the actions of a timeline to steps, whose times count from the formation.
-    pub(crate) fn steps_of(&self, actions: &[(SimTime, Action)]) -> Vec<Step> {
+    pub fn steps_of(&self, actions: &[(SimTime, Action)]) -> Vec<Step> {
         let formed = formed_at(&self.plan, self.seed);
         let step = |(at, action): &(SimTime, Action)| Step::new(at.since(formed), action.clone());
         actions.iter().map(step).collect()
@@ -68,12 +68,12 @@ impl Assignment {
     }
 
     /// Returns whether the run with an answer meets these goals instead of the exercise's.
-    pub(crate) fn meets(&self, goals: &[Goal], answer: &[Step], now: Dur) -> bool {
+    pub fn meets(&self, goals: &[Goal], answer: &[Step], now: Dur) -> bool {
         goals.is_empty() || all_met(&self.results_of(goals, &self.run(answer, now, goals)))
     }
 
     /// Checks only the exercise's own goals.
-    pub(crate) fn check_goals(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
+    pub fn check_goals(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
         self.own_results(&self.run(answer, now, self.own_goals()))
     }
 

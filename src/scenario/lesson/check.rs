@@ -7,22 +7,22 @@ use super::assignment::Assignment;
 use super::goal::{GoalResult, all_met, repaired_faults};
 use super::staging::{Bug, Dial, Reading};
 use super::{Lang, Lesson};
-use crate::scenario::Scenario;
-use crate::support::report::counted;
+use crate::Scenario;
 use engine::base::{Dur, tr};
 use engine::check::run_for_people;
 use engine::trace::Level;
+use support::counted;
 
 /// The number of seeds among which an incident with each fault is looked for.
 const SEEDS_TO_SEARCH: u64 = 1000;
 
 /// The results of checking one lesson.
 #[derive(Default)]
-pub(crate) struct Checks {
+pub struct Checks {
     pub lines: Vec<CheckLine>,
 }
 
-pub(crate) struct CheckLine {
+pub struct CheckLine {
     pub ok: bool,
     pub text: String,
 }
@@ -38,7 +38,7 @@ impl Checks {
 }
 
 /// Runs the lesson, each value of its dial, each version of its scripts, and its exercise.
-pub(crate) fn verify(scenario: &Scenario, lesson: &Lesson, lang: Lang) -> Checks {
+pub fn verify(scenario: &Scenario, lesson: &Lesson, lang: Lang) -> Checks {
     let mut checks = Checks::default();
     verify_run(&mut checks, scenario);
     let truths = lesson.truths(&scenario.plan, scenario.seed);
@@ -196,7 +196,7 @@ fn verify_reading(checks: &mut Checks, dial: &Dial, reading: &Reading, values: &
 }
 
 /// Adds what built-in lessons must have, although other lessons play without it.
-pub(crate) fn verify_completeness(checks: &mut Checks, lesson: &Lesson) {
+pub fn verify_completeness(checks: &mut Checks, lesson: &Lesson) {
     for requirement in Requirement::ALL {
         if !requirement.is_met(lesson) {
             checks.add(false, tr!("incomplete: {}", "不完整：{}", requirement.describe()));

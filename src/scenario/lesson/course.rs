@@ -54,13 +54,13 @@ pub fn section_of(lesson: u32) -> Localized {
 }
 
 /// Returns the words for what a built-in lesson is about, in both languages.
-pub(crate) fn topics(lesson: u32) -> String {
+pub fn topics(lesson: u32) -> String {
     let Localized { en, zh } = section_of(lesson);
     let own = TOPICS.get((lesson as usize).saturating_sub(1)).unwrap_or(&"");
     format!("{own} {en} {zh}")
 }
 
-pub(crate) fn begins_section(lesson: u32) -> bool {
+pub fn begins_section(lesson: u32) -> bool {
     SECTIONS.iter().any(|(first, _)| *first == lesson)
 }
 
@@ -74,7 +74,7 @@ pub fn next_core(lesson: u32) -> Option<u32> {
 }
 
 /// Returns the line that explains [`CORE_SIGN`].
-pub(crate) fn core_legend(lang: Lang) -> String {
+pub fn core_legend(lang: Lang) -> String {
     let count = CORE.len();
     let minutes = count * MINUTES_PER_LESSON;
     tr!(
@@ -87,11 +87,10 @@ pub(crate) fn core_legend(lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::library;
 
     #[test]
     fn each_lesson_is_in_the_section_that_its_file_names() {
-        for (name, scenario) in library::lessons() {
+        for (name, scenario) in crate::built_in_lessons() {
             let lesson = scenario.lesson.expect("a lesson");
             let heading = section_of(lesson.order).en;
             let spans_sections = lesson.chapter.contains('-');

@@ -3,7 +3,7 @@
 use super::{main_figure::MainFigure, pointer::Pointer};
 use engine::base::{Localized, localized};
 
-pub(crate) struct FormerPanel {
+pub struct FormerPanel {
     names: &'static [&'static str],
     /// The figure that has the panel's facts now.
     pub figure: MainFigure,
@@ -88,7 +88,7 @@ static FORMER_PANELS: &[FormerPanel] = &[
     },
 ];
 
-pub(crate) fn named(name: &str) -> Option<&'static FormerPanel> {
+pub fn named(name: &str) -> Option<&'static FormerPanel> {
     let is_called = |known: &&str| known.eq_ignore_ascii_case(name.trim());
     FORMER_PANELS.iter().find(|panel| panel.names.iter().any(is_called))
 }

@@ -3,7 +3,6 @@
 use std::sync::LazyLock;
 
 use super::Lesson;
-use crate::scenario::library;
 use engine::base::{Localized, localized};
 
 /// A term with its definition.
@@ -165,7 +164,7 @@ impl Lesson {
     }
 
     /// Returns whether the lesson uses a term.
-    pub(crate) fn uses(&self, term: &Term) -> bool {
+    pub fn uses(&self, term: &Term) -> bool {
         let asked = self.predictions.iter().flat_map(|p| [&p.question, &p.because]);
         let told = self.says.iter().map(|s| &s.text).chain(asked);
         let mut all = told.chain([&self.goal, &self.exercise.task, &self.summary]);
@@ -175,7 +174,8 @@ impl Lesson {
 
 /// Returns for each term the number of the first built-in lesson that uses it.
 fn first_uses() -> Vec<Option<u32>> {
-    let lessons = Vec::from_iter(library::lessons().into_iter().filter_map(|(_, it)| it.lesson));
+    let lessons =
+        Vec::from_iter(crate::built_in_lessons().into_iter().filter_map(|(_, it)| it.lesson));
     let first_use = |term| Some(lessons.iter().find(|lesson| lesson.uses(term))?.order);
     GLOSSARY.iter().map(first_use).collect()
 }
@@ -186,7 +186,7 @@ mod tests {
 
     #[test]
     fn every_term_is_used_in_a_lesson_and_defined_once() {
-        let folder = format!("{}/scenarios/lessons", env!("CARGO_MANIFEST_DIR"));
+        let folder = format!("{}/../../scenarios/lessons", env!("CARGO_MANIFEST_DIR"));
         let files =
             std::fs::read_dir(folder).expect("the lessons").map(|f| f.expect("a file").path());
         let lessons: String = files

@@ -82,7 +82,7 @@ pub fn all_met(results: &[GoalResult]) -> bool {
     results.iter().all(|met| met.ok)
 }
 
-pub(crate) fn repaired_faults(results: &[GoalResult]) -> Vec<usize> {
+pub fn repaired_faults(results: &[GoalResult]) -> Vec<usize> {
     results.iter().flat_map(|met| met.repaired.clone()).collect()
 }
 

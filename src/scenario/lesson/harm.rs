@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::slot::key_slot;
 use engine::base::{Bilingual, Dur, Lang, SimTime, text, tr};
 use engine::check::Book;
 use engine::check::ledger::{Cause, Writes};
@@ -21,6 +20,7 @@ use engine::service::{Availability, Reason, Refusal, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
+use slot::key_slot;
 
 /// Another timing, or another value of a setting, may multiply the solution's harm by this factor.
 const TOLERANCE: u64 = 2;

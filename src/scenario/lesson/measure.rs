@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::exam::holds;
 use super::{Lang, Measure, TimeUnit};
-use crate::slot::key_slot;
 use engine::base::{Dur, SimTime};
 use engine::check::Writes;
 use engine::check::expect::{SlotsWanted, WriteCount};
@@ -13,6 +12,7 @@ use engine::check::{Expect, Pattern, last_reply};
 use engine::redis::bus::Bus;
 use engine::trace::Event;
 use engine::world::{World, plan::NodeSpec};
+use slot::key_slot;
 
 impl Measure {
     /// Returns the measurements that an expectation depends on.

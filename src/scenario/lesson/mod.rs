@@ -105,7 +105,7 @@ pub fn with_section(title: &str, section: &str, lang: Lang) -> String {
 
 impl Measure {
     /// Formats a number with the unit of this measure.
-    pub(crate) fn with_unit(&self, n: &dyn std::fmt::Display, lang: Lang) -> String {
+    pub fn with_unit(&self, n: &dyn std::fmt::Display, lang: Lang) -> String {
         match self {
             Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
                 tr!(lang, "{n} s", "{n} 秒")

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::slot::SLOTS;
 use engine::base::{Error, Localized, error, localized};
 use engine::params::unknown;
 use engine::trace::phase::Phase;
+use slot::SLOTS;
 
 /// A part of the stage. Names are those of the scenario's nodes and clients.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,18 +5,18 @@ use serde_json::{Value as Json, json};
 
 use super::exam::replay;
 use super::staging::{Bug, ScriptLine};
-use crate::scenario::Scenario;
-use crate::slot::SlotSet;
+use crate::Scenario;
 use engine::base::SimTime;
 use engine::check::running_nodes;
 use engine::resp::Value;
 use engine::trace::{Fact, HostId};
 use engine::world::{World, plan::Action};
+use slot::SlotSet;
 
 /// Returns an object for each version of each script: its `name`, its `code`, the lines of `does`,
 /// the `replies` to them, and the `owners` of the slots. A reply has a `value` or an `error`, or is
 /// null if there is none.
-pub(crate) fn with_replies(scenario: &Scenario) -> Vec<Json> {
+pub fn with_replies(scenario: &Scenario) -> Vec<Json> {
     let mut all = Vec::new();
     for (i, bug) in scenario.lesson.iter().flat_map(|lesson| &lesson.bugs).enumerate() {
         let (at_start, _) =

@@ -84,7 +84,7 @@ pub fn reading_time(text: &str) -> Dur {
 
 /// Returns whether a character is two columns wide, like Chinese characters and punctuation.
 pub fn is_wide(c: char) -> bool {
-    crate::support::report::wrap::is_wide(c)
+    support::is_wide(c)
 }
 
 #[cfg(test)]

@@ -11,9 +11,10 @@ use toml::de::DeValue;
 
 use super::diagnostics::{Problem, line_of};
 use super::read::Value;
-use crate::support::files::lookalike::{self, Lookalike};
 use engine::base::tr;
 use engine::params::takes_free_text;
+use support::lookalike;
+use support::lookalike::Lookalike;
 
 pub(super) use syntax::{blame_syntax, without_pasted_blanks};
 
@@ -74,7 +75,7 @@ fn is_in(list: &[&str], word: &str) -> bool {
 }
 
 /// Returns whether the value of a scenario key or directive is used exactly as it is written.
-pub(crate) fn is_verbatim(key: &str) -> bool {
+pub fn is_verbatim(key: &str) -> bool {
     is_in(PROSE_KEYS, key) || is_in(DATA_KEYS, key) || takes_free_text(key)
 }
 

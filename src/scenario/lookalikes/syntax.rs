@@ -5,8 +5,9 @@ use std::ops::Range;
 use toml_parser::{Source, lexer::TokenKind};
 
 use super::unexpected;
-use crate::scenario::diagnostics::Problem;
-use crate::support::files::lookalike::{self, Lookalike};
+use crate::diagnostics::Problem;
+use support::lookalike;
+use support::lookalike::Lookalike;
 
 /// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
 fn bare_words(text: &str) -> impl Iterator<Item = Range<usize>> {
@@ -16,7 +17,7 @@ fn bare_words(text: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// Undoes what web pages do to the spaces between keys and values. Strings stay as they are.
 /// Ideographic spaces stay too: they are typed, and reported like other full-width characters.
-pub(in crate::scenario) fn without_pasted_blanks(text: &str) -> String {
+pub(crate) fn without_pasted_blanks(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut copied = 0;
     for word in bare_words(text) {
@@ -30,7 +31,7 @@ pub(in crate::scenario) fn without_pasted_blanks(text: &str) -> String {
 }
 
 /// Rewrites a syntax error to name the lookalike that caused it, if its line has one.
-pub(in crate::scenario) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
+pub(crate) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
     let bare: Vec<Range<usize>> =
         bare_words(text).filter(|w| !text[w.clone()].is_ascii()).collect();
     for problem in &mut *problems {

@@ -3,12 +3,12 @@
 use serde_spanned::Spanned;
 
 use super::{Lower, Problem};
-use crate::scenario::schema::Setting;
-use crate::support::report::reported_by;
+use crate::schema::Setting;
 use engine::base::tr;
 use engine::params::{ConfFile, Config, Unmodelled, parse_conf};
 use engine::redis::access::{Access, RENAME_COMMAND, USER};
 use engine::redis::users::DEFAULT;
+use support::reported_by;
 
 impl Lower {
     /// Returns the access control of a configuration file, and notes its directives that have no

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::commands::FileOperation;
 use super::groups::{Among, Naming};
 use super::{Lower, NODE_EXAMPLE, selectors::is_selector};
-use crate::scenario::schema::{self, Do, Words};
+use crate::schema::{self, Do, Words};
 use engine::base::tr;
 use engine::redis::server::command;
 use engine::world::plan::Action;

@@ -3,11 +3,11 @@
 use serde_spanned::Spanned;
 
 use super::{Lower, deploy::DEFAULT_PORT};
-use crate::scenario::schema::{self, Words};
-use crate::support::report::counted;
+use crate::schema::{self, Words};
 use engine::base::{Address, tr};
 use engine::redis::Addr;
 use engine::world::plan::NodeSpec;
+use support::counted;
 
 impl Lower {
     /// Returns the first of `total` ports in a row, or `None` if the nodes' files set the ports.
@@ -126,7 +126,7 @@ impl Lower {
 
 /// Returns how far after `a.b.c.0` the pattern `a.b.c.N` puts the node with this index. It uses
 /// only .1 to .250 of each /24, which avoids .0 and .255.
-pub(in crate::scenario) fn ipv4_pattern_offset(index: usize) -> u32 {
+pub(crate) fn ipv4_pattern_offset(index: usize) -> u32 {
     const HOSTS_PER_SUBNET: usize = 250;
     const SUBNET_SIZE: usize = 256;
     (SUBNET_SIZE * (index / HOSTS_PER_SUBNET) + index % HOSTS_PER_SUBNET + 1) as u32

@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, span};
-use crate::scenario::schema::{self, Named};
+use crate::schema::{self, Named};
 use engine::base::tr;
 use engine::check::Cause;
 use engine::redis::tools::clients::ClientSpec;

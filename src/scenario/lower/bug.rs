@@ -5,8 +5,8 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, groups::Naming};
-use crate::scenario::lesson::staging::{Bug, ScriptLine, Variant};
-use crate::scenario::schema::{self, Do, Words};
+use crate::lesson::staging::{Bug, ScriptLine, Variant};
+use crate::schema::{self, Do, Words};
 use engine::base::{Dur, tr};
 use engine::params::choices;
 use engine::world::plan::Step;

@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, groups::Naming};
-use crate::scenario::{schema, typed};
+use crate::{schema, typed};
 use engine::base::tr;
 use engine::params::choices;
 use engine::redis::tools::cli::{ATOMIC, CommandLine, has_subcommand};

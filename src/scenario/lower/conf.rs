@@ -5,18 +5,17 @@ use std::path::Path;
 use serde_spanned::Spanned;
 
 use super::{Lower, MAX_NODES, Problem};
-use crate::scenario::lookalikes::kept_note;
-use crate::scenario::real::{Directives, unknown_directive_help};
-use crate::scenario::schema;
-use crate::scenario::{Secrets, encoding_note, read_text};
-use crate::support::files;
-use crate::support::files::lookalike::strays;
+use crate::lookalikes::kept_note;
+use crate::real::{Directives, unknown_directive_help};
+use crate::schema;
+use crate::{Secrets, encoding_note, read_text};
 use engine::base::{Error, tr};
 use engine::params::{
     ConfError, ConfFile, Config, MAX_CONF_BYTES, Whole, did_you_mean, follow_includes, parse_conf,
     parse_for_real_server, parse_sentinel_conf,
 };
 use engine::redis::access::Access;
+use support::lookalike::strays;
 
 /// What a configuration file and `config` tables set for one node.
 #[derive(Clone, Default)]
@@ -107,13 +106,17 @@ impl Lower {
         kind: ConfKind,
     ) -> Option<(String, ConfFile)> {
         let path = self.input.source.dir.join(name.get_ref());
-        let files::Text { text, encoding } = match read_conf_text(&path, &self.input.source.secrets)
-        {
-            Ok(text) => text,
-            Err(message) => {
-                return self.reject(name.span(), format!("{}: {message}", name.get_ref()), None);
-            }
-        };
+        let support::Text { text, encoding } =
+            match read_conf_text(&path, &self.input.source.secrets) {
+                Ok(text) => text,
+                Err(message) => {
+                    return self.reject(
+                        name.span(),
+                        format!("{}: {message}", name.get_ref()),
+                        None,
+                    );
+                }
+            };
         let shown = path.display().to_string();
         self.notes.extend(encoding.map(|e| encoding_note(&shown, e)));
         let secrets = &self.input.source.secrets;
@@ -179,7 +182,7 @@ impl Lower {
     }
 }
 
-fn read_conf_text(path: &Path, secrets: &Secrets) -> Result<files::Text, Error> {
+fn read_conf_text(path: &Path, secrets: &Secrets) -> Result<support::Text, Error> {
     let mut file = read_text(path, MAX_CONF_BYTES as u64)?;
     file.text = secrets.in_conf(&file.text);
     Ok(file)

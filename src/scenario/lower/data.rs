@@ -6,12 +6,12 @@ use serde_spanned::Spanned;
 
 use super::clients::{DEFAULT_RATE, PERMILLE};
 use super::{Lower, span};
-use crate::scenario::schema::{self, Size, Time};
-use crate::support::report::bytes;
+use crate::schema::{self, Size, Time};
 use engine::base::{Dur, tr};
 use engine::params::Declared;
 use engine::redis::machine::Machine;
 use engine::redis::tools::clients::{AppSpec, workload::Load};
+use support::bytes;
 
 /// Maximum declared size of one server's data, in bytes.
 pub const MAX_DECLARED_BYTES: u64 = 1 << 40;

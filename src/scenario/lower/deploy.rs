@@ -8,15 +8,15 @@ use super::conf::NodeConfig;
 use super::errors::too_many;
 use super::layout::role_key;
 use super::{Lower, MAX_NODES, first_given, span};
-use crate::scenario::schema::{self, Form, StartWord};
-use crate::support::report::counted;
+use crate::schema::{self, Form, StartWord};
 use engine::base::{Address, Dur, Localized, localized, tr};
 use engine::world::plan::{Formation, NodeSpec, Place, Start};
 use engine::world::probe::even_layout;
+use support::counted;
 
 /// Unless they start together, nodes start at random times within this window.
 pub(super) const START_WINDOW: Dur = Dur::secs(1);
-pub(crate) const DEFAULT_PORT: u16 = 7000;
+pub const DEFAULT_PORT: u16 = 7000;
 const DEFAULT_MASTERS: usize = 3;
 
 pub(super) const NODES: Localized = localized("nodes", "节点");

@@ -4,8 +4,8 @@ use serde_spanned::Spanned;
 
 use super::conf::NodeConfig;
 use super::{Lower, Problem, access};
-use crate::scenario::real::{Directives, unknown_directive_help};
-use crate::scenario::schema::{Named, Setting};
+use crate::real::{Directives, unknown_directive_help};
+use crate::schema::{Named, Setting};
 use engine::base::tr;
 use engine::params::{
     Config, DIRECTIVES, LOAD_MODULE, Source, Unmodelled, any_directive, did_you_mean,

@@ -5,7 +5,7 @@ use std::ops::{Range, RangeInclusive};
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::diagnostics::{MAX_PROBLEMS, Problem};
+use crate::diagnostics::{MAX_PROBLEMS, Problem};
 use engine::base::{Error, Localized, tr};
 use engine::params::unknown;
 

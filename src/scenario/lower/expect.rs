@@ -5,8 +5,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, NODE_EXAMPLE, groups::NODE_OR_CLIENT};
-use crate::scenario::schema::{self, LinkWord, Number, SlotsWord, StateWord};
-use crate::slot::{SLOTS, SlotSet};
+use crate::schema::{self, LinkWord, Number, SlotsWord, StateWord};
 use engine::base::{Dur, localized, tr};
 use engine::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use engine::check::happening::{HAPPENINGS, happening};
@@ -15,6 +14,7 @@ use engine::check::{Cause, Count, Expect, Expectation, Pattern, Role};
 use engine::params::{choices, unknown};
 use engine::world::plan::ClientPlan;
 use engine::world::probe::health::Overall;
+use slot::{SLOTS, SlotSet};
 
 impl Lower {
     pub(super) fn expect(

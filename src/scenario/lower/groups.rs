@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, NODE_EXAMPLE, selectors::is_selector};
-use crate::scenario::schema::Words;
+use crate::schema::Words;
 use engine::base::{Error, Localized, localized, tr};
 use engine::params::{nearest, unknown};
 use engine::world::routine::Group;

@@ -3,7 +3,7 @@
 use serde_spanned::Spanned;
 
 use super::{Lower, sentinel, span};
-use crate::scenario::schema;
+use crate::schema;
 use engine::base::tr;
 use engine::world::net::NetModel;
 use engine::world::plan::{Formation, HostModel, Plan};

@@ -3,9 +3,9 @@
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::lesson::Exercise;
-use crate::scenario::lesson::incident::{Fault, Pool, groups};
-use crate::scenario::schema::{self, PlacedFaults};
+use crate::lesson::Exercise;
+use crate::lesson::incident::{Fault, Pool, groups};
+use crate::schema::{self, PlacedFaults};
 use engine::base::tr;
 
 /// The maximum number of an incident's places, of its faults, and of a lesson's variants.

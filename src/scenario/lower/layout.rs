@@ -6,11 +6,11 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{Lower, expect::slot_set, first_given, span};
-use crate::scenario::schema;
-use crate::slot::{SLOTS, SlotSet};
+use crate::schema;
 use engine::base::tr;
 use engine::redis::tools::cli::master_range;
 use engine::world::plan::NodeLayout;
+use slot::{SLOTS, SlotSet};
 
 /// Returns the key of a `[[node]]` table that sets the node's role, if there is one.
 pub(super) fn role_key(node: &schema::Node) -> Option<(&'static str, Range<usize>)> {

@@ -5,13 +5,13 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::lesson::incident::Pool;
-use crate::scenario::lesson::pointer::Pointer;
-use crate::scenario::lesson::{
+use crate::lesson::incident::Pool;
+use crate::lesson::pointer::Pointer;
+use crate::lesson::{
     Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
     TimeUnit, former_panels, main_figure::MainFigure, shown,
 };
-use crate::scenario::schema;
+use crate::schema;
 use engine::base::{Dur, localized, tr};
 use engine::check::Pattern;
 use engine::check::expect::{Role, WriteCount};

@@ -52,7 +52,6 @@ use self::top_level::RunOptions;
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::secrets::without_secrets_for_errors;
 use super::{Directives, MAX_BYTES, Question, Scenario, Source, lookalikes, read::read, schema};
-use crate::support::files;
 use engine::base::Lang;
 use engine::check::{Expectation, Script};
 use engine::params::Declared;
@@ -65,15 +64,15 @@ pub(super) use addresses::ipv4_pattern_offset;
 pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
 pub use data::{MAX_DECLARED_BYTES, MAX_DECLARED_WRITE};
-pub(crate) use deploy::DEFAULT_PORT;
-pub(crate) use monitors::watched_replica_notes;
+pub use deploy::DEFAULT_PORT;
+pub use monitors::watched_replica_notes;
 pub use size::MAX_WORKERS;
 
 pub const MAX_NODES: usize = 2000;
 pub const MAX_STEPS: usize = 10_000;
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the
 /// epoch.
-pub(crate) const EPOCH_US: u64 = 1_767_225_600_000_000;
+pub const EPOCH_US: u64 = 1_767_225_600_000_000;
 
 /// The example for a missing `node` key.
 const NODE_EXAMPLE: &str = "node = \"n1\"";
@@ -88,7 +87,7 @@ pub(super) fn scenario(
 ) -> Result<Scenario, Box<Diagnostics>> {
     let Source { name, shown, text, .. } = source;
     if text.len() as u64 > MAX_BYTES {
-        return Err(Diagnostics::whole_file(shown, files::too_large(MAX_BYTES), None));
+        return Err(Diagnostics::whole_file(shown, support::too_large(MAX_BYTES), None));
     }
     let read = read(shown, text);
     let text: Arc<str> =

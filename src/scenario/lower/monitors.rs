@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::schema;
+use crate::schema;
 use engine::base::{Address, Error, error, text, tr};
 use engine::params::MonitorConf;
 use engine::redis::Addr;
@@ -90,7 +90,7 @@ impl Lower {
     }
 }
 
-pub(crate) fn watched_replica_notes(nodes: &[NodeSpec]) -> Vec<String> {
+pub fn watched_replica_notes(nodes: &[NodeSpec]) -> Vec<String> {
     let mut notes = Vec::new();
     for [sentinel, watched, master] in watched_replicas(nodes) {
         let sentinel = &sentinel.name;

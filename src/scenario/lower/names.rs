@@ -1,9 +1,9 @@
 //! Finds names of hosts and places that differ, but look the same.
 
 use super::Lower;
-use crate::support::files::lookalike::{twins, variants};
 use engine::base::tr;
 use engine::world::plan::Place;
+use support::lookalike::{twins, variants};
 
 impl Lower {
     /// Returns the name and the place of each node and each client.

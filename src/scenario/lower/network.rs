@@ -3,8 +3,8 @@
 use serde_spanned::Spanned;
 
 use super::{Lower, groups::Naming};
-use crate::scenario::schema::{self, Latency, Time};
-use crate::scenario::units;
+use crate::schema::{self, Latency, Time};
+use crate::units;
 use engine::base::{Dur, Error, Quantiles, localized, tr};
 use engine::world::net::NetModel;
 use engine::world::plan::Step;

@@ -10,7 +10,7 @@ use super::errors::too_many;
 use super::groups::{NODE, unknown_name};
 use super::layout::role_key;
 use super::{Lower, MAX_NODES};
-use crate::scenario::schema;
+use crate::schema;
 use engine::base::{Address, tr};
 use engine::params::Config;
 use engine::redis::access::Access;

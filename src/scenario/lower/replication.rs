@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_spanned::Spanned;
 
 use super::{Lower, MAX_NODES, deploy::file_count_mismatch};
-use crate::scenario::schema::{self, Follow};
+use crate::schema::{self, Follow};
 use engine::base::{Address, tr};
 use engine::params::ReplicaOf;
 use engine::world::plan::Formation;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::Lower;
 use super::groups::{Among, Naming};
-use crate::scenario::schema::{self, AddressWord, DiskWord, ReadyWord, SignalWord, Words};
+use crate::schema::{self, AddressWord, DiskWord, ReadyWord, SignalWord, Words};
 use engine::base::Dur;
 use engine::base::tr;
 use engine::world::plan::Step;

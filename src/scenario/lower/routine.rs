@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::groups::Naming;
 use super::selectors::has_selector;
 use super::{Lower, MAX_STEPS, first_given, span};
-use crate::scenario::schema::{self, Do};
+use crate::schema::{self, Do};
 use engine::base::{Dur, tr};
 use engine::world::plan::Action;
 use engine::world::plan::Step;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::schema::{Named, Setting};
+use crate::schema::{Named, Setting};
 use engine::base::tr;
 use engine::redis::rules::{Rules, Version};
 use engine::world::plan::NodeSpec;

@@ -8,15 +8,15 @@ use serde_spanned::Spanned;
 use super::conf::{ConfKind, NodeConfig};
 use super::deploy::{START_WINDOW, in_turn};
 use super::{Lower, MAX_NODES};
-use crate::scenario::DEFAULT_MASTER_NAME;
-use crate::scenario::schema::{self, Milliseconds};
-use crate::support::report::reported_by;
+use crate::DEFAULT_MASTER_NAME;
+use crate::schema::{self, Milliseconds};
 use engine::base::{Address, tr};
 use engine::params::{MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
 use engine::redis::Addr;
 use engine::redis::rules::majority;
 use engine::resp::split_args;
 use engine::world::plan::{Formation, NodeSpec, Place, Start};
+use support::reported_by;
 
 /// The upper limit of a master's numeric settings: a day in milliseconds.
 const MAX_SETTING: i64 = 86_400_000;

@@ -5,8 +5,7 @@ use serde_spanned::Spanned;
 
 use super::clients::{CLIENTS, PERMILLE};
 use super::{Lower, MAX_CLIENTS, errors::too_many};
-use crate::scenario::schema;
-use crate::support::files::size;
+use crate::schema;
 use engine::base::halt::{KEY_BYTES, MAX_DATA_BYTES};
 use engine::base::{Dur, tr};
 use engine::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time, time_limit};
@@ -14,6 +13,7 @@ use engine::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
 use engine::world::plan::Step;
 use engine::world::plan::{Action, Plan};
 use engine::world::routine::{Extreme, Group, Routine, SEPARATOR, Selector};
+use support::size;
 
 /// Maximum number of workers of all clients together.
 pub const MAX_WORKERS: u64 = 1_000_000;

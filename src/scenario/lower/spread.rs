@@ -3,8 +3,8 @@
 use serde_spanned::Spanned;
 
 use super::{Lower, MAX_NODES};
-use crate::scenario::schema::{self, Places};
-use crate::scenario::spread::{PLACE_KEYS, Spread, numbered};
+use crate::schema::{self, Places};
+use crate::spread::{PLACE_KEYS, Spread, numbered};
 use engine::base::tr;
 
 const MAX_ZONES: i64 = 26;

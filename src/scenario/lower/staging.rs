@@ -6,13 +6,13 @@ use serde_spanned::Spanned;
 
 use super::Lower;
 use super::groups::Naming;
-use crate::scenario::lesson::Text;
-use crate::scenario::lesson::goal::{Asks, Goal, GoalTime};
-use crate::scenario::lesson::pointer::Pointer;
-use crate::scenario::lesson::replies::Sent;
-use crate::scenario::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading};
-use crate::scenario::schema::{self, Words};
-use crate::scenario::vary::{Setting, check_key};
+use crate::lesson::Text;
+use crate::lesson::goal::{Asks, Goal, GoalTime};
+use crate::lesson::pointer::Pointer;
+use crate::lesson::replies::Sent;
+use crate::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading};
+use crate::schema::{self, Words};
+use crate::vary::{Setting, check_key};
 use engine::base::{Dur, localized, tr};
 
 /// The maximum number of a dial's values and of its measures.

@@ -4,13 +4,13 @@ use std::net::IpAddr;
 use std::{collections::BTreeMap, ops::Range};
 
 use super::{Lower, span};
-use crate::scenario::schema;
-use crate::support::report::counted;
+use crate::schema;
 use engine::base::release::REDIS_7_0;
 use engine::base::{Address, Localized, localized, tr};
 use engine::params::Config;
 use engine::redis::Addr;
 use engine::world::plan::NodeSpec;
+use support::counted;
 
 impl Lower {
     /// Returns false if the node's configuration file has errors.

@@ -6,8 +6,8 @@ use serde_spanned::Spanned;
 
 use super::groups::{Among, Naming};
 use super::{Lower, MAX_STEPS, errors::too_many, span};
-use crate::scenario::Question;
-use crate::scenario::schema::{self, Do};
+use crate::Question;
+use crate::schema::{self, Do};
 use engine::base::{Dur, localized, tr};
 use engine::check::happening::happening;
 use engine::world::plan::Action;

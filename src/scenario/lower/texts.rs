@@ -5,8 +5,8 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::scenario::lesson::{Text, text::unfold};
-use crate::scenario::schema;
+use crate::lesson::{Text, text::unfold};
+use crate::schema;
 use engine::base::tr;
 
 impl Lower {

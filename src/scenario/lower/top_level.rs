@@ -3,7 +3,7 @@
 use serde_spanned::Spanned;
 
 use super::{EPOCH_US, Lower};
-use crate::scenario::{Lesson, Oracle, schema};
+use crate::{Lesson, Oracle, schema};
 use engine::base::{Dur, localized, tr};
 use engine::check::invariant::{INVARIANTS, Invariant, Kind};
 use engine::world::routine::Extreme;

@@ -4,8 +4,8 @@
 //! `--sweep version=...` can run one scenario against every version, and old scenarios still open.
 
 use super::Lower;
-use crate::scenario::diagnostics::line_of;
-use crate::scenario::schema::{Named, Setting};
+use crate::diagnostics::line_of;
+use crate::schema::{Named, Setting};
 use engine::base::tr;
 use engine::params::{ConfFile, is_of_versions, strange_to};
 use engine::redis::rules::Version;
@@ -116,7 +116,7 @@ impl VersionedDirective {
 mod tests {
     use std::path::Path;
 
-    use crate::scenario::{parse, write};
+    use crate::{parse, write};
 
     fn notes(text: &str) -> Vec<String> {
         parse("x", text, Path::new("")).unwrap_or_else(|e| panic!("{e}")).notes

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use toml::{Table, Value};
 use toml_parser::lexer::TokenKind;
 
-use crate::scenario::document::Document;
-use crate::scenario::write::{expectation, expectation_step};
-use crate::scenario::{Directives, Scenario, Source, diagnostics::line_of, read::read};
+use crate::document::Document;
+use crate::write::{expectation, expectation_step};
+use crate::{Directives, Scenario, Source, diagnostics::line_of, read::read};
 use engine::base::{Error, tr};
 use engine::check::{self, Expectation};
 

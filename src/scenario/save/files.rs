@@ -9,12 +9,12 @@ use std::{fs, io};
 use toml::{Table, Value};
 
 use super::Run;
-use crate::scenario::{self, Named, document::Document, spread::NODE_TABLES};
-use crate::support::files::create_if_absent;
+use crate::{Named, document::Document, spread::NODE_TABLES};
 use engine::base::{Error, error};
+use support::create_if_absent;
 
 /// Adds the client that represents real ones to a scenario. `session` is the name of its file.
-pub(crate) fn with_outside_client(
+pub fn with_outside_client(
     scenario: &str,
     name: &str,
     session: Option<&str>,
@@ -94,7 +94,7 @@ fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String
             created.paths.push(path);
             return Ok(name);
         }
-        if scenario::source(&path).is_ok_and(|existing| existing.text == named.text) {
+        if crate::source(&path).is_ok_and(|existing| existing.text == named.text) {
             return Ok(name);
         }
     }

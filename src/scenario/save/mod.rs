@@ -12,14 +12,14 @@ use engine::base::{Dur, Error, Lang, error, tr};
 use engine::trace::MODEL;
 use engine::world::plan::{Action, Plan};
 
-pub(crate) use files::with_outside_client;
+pub use files::with_outside_client;
 
 /// The top-level keys that configuration files have a say in.
 const DEPLOYMENT_KEYS: [&str; 8] =
     ["cluster", "replication", "sentinel", "spread", "data", "network", "node", "client"];
 
 /// Everything needed to reproduce a run.
-pub(crate) struct Run {
+pub struct Run {
     pub source: Source,
     pub directives: Directives,
     pub seed: u64,
@@ -107,7 +107,7 @@ impl Run {
 
 impl Source {
     /// Returns the text with the settings of its configuration files in their place.
-    pub(crate) fn self_contained(&self, directives: Directives) -> Result<String, Error> {
+    pub fn self_contained(&self, directives: Directives) -> Result<String, Error> {
         if named(self)?.is_empty() {
             return Ok(self.text.clone());
         }
@@ -123,7 +123,7 @@ impl Source {
 
 /// Adds actions to the steps of a scenario's text.
 #[cfg(test)]
-pub(crate) fn with_steps(text: &str, plan: &Plan, actions: &[(Dur, Action)]) -> String {
+fn with_steps(text: &str, plan: &Plan, actions: &[(Dur, Action)]) -> String {
     let mut document = Document::parse(text).expect("a scenario");
     for (at, action) in actions {
         document.add("step", write::action_step(plan, *at, action));
@@ -209,13 +209,12 @@ mod tests {
             Action::Say { text: s("a word, \"quoted\"") },
         ];
         let file = Path::new("@/cluster/chapter-cluster.toml");
-        let source = crate::scenario::source(file).expect("a scenario of the program");
+        let source = crate::source(file).expect("a scenario of the program");
         let actions: Vec<(Dur, Action)> =
             all.into_iter().enumerate().map(|(i, a)| (Dur(11_000_001 + i as u64), a)).collect();
-        let before =
-            crate::scenario::parse("as it was", &source.text, &source.dir).expect("a scenario");
+        let before = crate::parse("as it was", &source.text, &source.dir).expect("a scenario");
         let written = with_steps(&source.text, &before.plan, &actions);
-        let read = crate::scenario::parse("saved", &written, &source.dir).expect("a scenario");
+        let read = crate::parse("saved", &written, &source.dir).expect("a scenario");
         let steps: Vec<(Dur, Action)> =
             read.plan.steps.iter().map(|s| (s.at, s.action.clone())).collect();
         for action in &actions {

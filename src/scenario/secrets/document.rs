@@ -6,7 +6,7 @@ use toml::de::{DeTable, DeValue};
 use toml_parser::lexer::TokenKind;
 
 use super::{REPLIES, Secrets};
-use crate::scenario::read::Value;
+use crate::read::Value;
 use engine::params::{BLANK, takes_password};
 
 /// A string or a number, with the key that it stands under.
@@ -114,7 +114,7 @@ fn rewritten(written: &str, old: &str, new: &str) -> String {
 
 /// Prepares a text that is not TOML for being quoted. Nothing says where its secrets end, so a line
 /// is blanked from where one may begin. All positions stay the same.
-pub(in crate::scenario) fn without_secrets_for_errors(text: &str) -> String {
+pub(crate) fn without_secrets_for_errors(text: &str) -> String {
     let mut blanked = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
         let content = line.trim_end();

@@ -28,7 +28,7 @@ const REPLIES: [&str; 6] = ["is", "starts", "contains", "lacks", "reply", "print
 /// What becomes of the secrets in a scenario, and in everything that is read for it later. Clones
 /// share their stand-ins.
 #[derive(Clone)]
-pub(crate) enum Secrets {
+pub enum Secrets {
     Replaced(Arc<Mutex<StandIns>>),
     /// For texts that are only shown, such as comments.
     Blanked,
@@ -49,7 +49,7 @@ impl fmt::Debug for Secrets {
 }
 
 #[derive(Default)]
-pub(crate) struct StandIns {
+pub struct StandIns {
     /// Keyed by the SHA-256 of a password, because an ACL rule may have only that.
     passwords: BTreeMap<String, String>,
     /// Keyed by the new name of a command, in lower case.
@@ -61,7 +61,7 @@ pub(crate) struct StandIns {
 }
 
 /// Returns whether a text has the form of a stand-in.
-pub(crate) fn is_stand_in(text: &str) -> bool {
+pub fn is_stand_in(text: &str) -> bool {
     text.strip_prefix(PREFIX).is_some_and(|number| number.parse::<u32>().is_ok())
 }
 

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use super::{parse, write};
+use crate::{parse, write};
 use engine::base::Dur;
 use engine::redis::rules::Version;
 use engine::trace::{Fact, HostId, Level};
@@ -641,7 +641,7 @@ fn replication_follows_an_address_from_gossip_or_not() {
     let file = Path::new("scenarios/regressions/old-address.toml");
     for (value, stays_behind) in [("no", true), ("yes", false)] {
         let setting = format!("gossip.moves-replication={value}").parse().expect("a setting");
-        let scenario = super::Scenario::load_with(file, &[setting], super::Directives::Known)
+        let scenario = crate::Scenario::load_with(file, &[setting], crate::Directives::Known)
             .expect("a scenario");
         assert_eq!(scenario.run(scenario.seed, Level::Headline).ok(), stays_behind, "{value}");
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::scenario::parse;
+use crate::parse;
 use engine::trace::Level;
 
 const SENTINELS: &str = r"

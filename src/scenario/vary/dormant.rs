@@ -2,7 +2,7 @@
 //! command can turn that directive on, but a report begins with them.
 
 use super::Setting;
-use crate::scenario::Scenario;
+use crate::Scenario;
 use engine::base::tr;
 use engine::params::{Config, any_directive};
 use engine::redis::tools::clients::ClientSpec;
@@ -40,7 +40,7 @@ const SWITCHES: [Switch; 3] = [
 ];
 
 /// Returns the directive that keeps a setting from having any effect in this plan.
-pub(crate) fn switched_off(key: &str, plan: &Plan) -> Option<&'static str> {
+pub fn switched_off(key: &str, plan: &Plan) -> Option<&'static str> {
     let name = any_directive(key.rsplit('.').next()?)?.name;
     let switch = SWITCHES.iter().find(|switch| switch.dependents.contains(&name))?;
     let mut servers = plan.nodes.iter().filter(|node| node.sentinel.is_none());
@@ -51,7 +51,7 @@ pub(crate) fn switched_off(key: &str, plan: &Plan) -> Option<&'static str> {
     (!may_be_on).then_some(switch.name)
 }
 
-pub(crate) fn sentence(key: &str, switch: &str) -> String {
+pub fn sentence(key: &str, switch: &str) -> String {
     tr!(
         "`{key}` has no effect, because `{switch}` is off.",
         "`{switch}` 没有开启，所以 `{key}` 不起作用。"
@@ -60,7 +60,7 @@ pub(crate) fn sentence(key: &str, switch: &str) -> String {
 
 impl Scenario {
     /// Says which of the settings that the user gave have no effect, if any.
-    pub(crate) fn dormant_settings(&self) -> Option<String> {
+    pub fn dormant_settings(&self) -> Option<String> {
         let mut sentences = Vec::new();
         for Setting { key, .. } in self.settings.iter().filter_map(|text| text.parse().ok()) {
             sentences.extend(switched_off(&key, &self.plan).map(|switch| sentence(&key, switch)));

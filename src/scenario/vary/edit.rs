@@ -7,14 +7,14 @@ use engine::base::{Dur, Error, error};
 
 /// A change to one key.
 #[derive(Clone, Copy)]
-pub(crate) struct KeyEdit<'a> {
+pub struct KeyEdit<'a> {
     pub key: &'a str,
     /// `None` removes the key.
     pub value: Option<&'a Value>,
 }
 
 /// Applies an edit to the table at `path`. Returns whether the key was there before.
-pub(crate) fn set(table: &mut Table, path: &[&str], edit: KeyEdit<'_>) -> Result<bool, Error> {
+pub fn set(table: &mut Table, path: &[&str], edit: KeyEdit<'_>) -> Result<bool, Error> {
     let Some((first, rest)) = path.split_first() else {
         let before = match edit.value {
             Some(value) => table.insert(edit.key.into(), value.clone()),

@@ -9,8 +9,8 @@ use toml::Table;
 
 use super::keys::{Part, SUSPECT_AFTER, directive_at, lacks, path_of};
 use super::{OFF, Setting, spelling};
-use crate::scenario::faults::FAULT;
-use crate::scenario::{Directives, Source};
+use crate::faults::FAULT;
+use crate::{Directives, Source};
 use engine::base::{Dur, Error, Release, error, text};
 use engine::params::later::NEW_VALUES;
 use engine::params::{self, Config, Directive, ignored_setting, strange_to};
@@ -20,7 +20,7 @@ use engine::world::plan::{Action, Plan};
 
 /// The servers that get the settings of a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Servers {
+pub enum Servers {
     Simulated,
     Real,
     Both,
@@ -33,7 +33,7 @@ impl From<Directives> for Servers {
 }
 
 /// One way in which a command runs a scenario: its settings, and the plan that they make.
-pub(crate) struct Variant<'a> {
+pub struct Variant<'a> {
     pub settings: Vec<Setting>,
     pub plan: &'a Plan,
 }
@@ -42,7 +42,7 @@ pub(crate) struct Variant<'a> {
 ///
 /// # Errors
 /// Says why a setting cannot, and which one can.
-pub(crate) fn check(source: &Source, variants: &[Variant], servers: Servers) -> Result<(), Error> {
+pub fn check(source: &Source, variants: &[Variant], servers: Servers) -> Result<(), Error> {
     let file = source.text.parse().unwrap_or_default();
     let mut results: BTreeMap<&Setting, Result<(), Error>> = BTreeMap::new();
     for variant in variants {
@@ -60,7 +60,7 @@ pub(crate) fn check(source: &Source, variants: &[Variant], servers: Servers) -> 
 }
 
 /// Returns the settings of a variant without those that cannot affect it.
-pub(crate) fn effective(source: &Source, variant: &Variant, servers: Servers) -> Vec<Setting> {
+pub fn effective(source: &Source, variant: &Variant, servers: Servers) -> Vec<Setting> {
     let file = source.text.parse().unwrap_or_default();
     let Variant { settings, plan } = variant;
     let mut found = Vec::new();
@@ -76,7 +76,7 @@ pub(crate) fn effective(source: &Source, variant: &Variant, servers: Servers) ->
 ///
 /// # Errors
 /// If there is such a setting.
-pub(crate) fn refuse_seed(settings: &[Setting], option: &str) -> Result<(), Error> {
+pub fn refuse_seed(settings: &[Setting], option: &str) -> Result<(), Error> {
     if settings.iter().all(|setting| setting.key != "seed") {
         return Ok(());
     }

@@ -2,9 +2,9 @@
 
 use toml::Table;
 
-use crate::scenario::Directives;
-use crate::scenario::faults::{FAULT, with_victim};
-use crate::scenario::schema::{File, TABLES};
+use crate::Directives;
+use crate::faults::{FAULT, with_victim};
+use crate::schema::{File, TABLES};
 use engine::base::{Bilingual, Error, error, text, tr};
 use engine::params::{DIRECTIVES, Directive, LATER, any_directive, did_you_mean, nearest};
 use engine::redis::rules::{all, rule};
@@ -14,7 +14,7 @@ pub(super) const TOP_LEVEL: &str = File::TABLE.name;
 pub(super) const TABLE_LISTS: &[&str] = &["client", "node", "step"];
 
 /// The time after which a silent master is suspected, in a cluster and under sentinels.
-pub(crate) const SUSPECT_AFTER: &str = "suspect-after";
+pub const SUSPECT_AFTER: &str = "suspect-after";
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
 const DOWN_AFTER: &str = "down-after-milliseconds";
 

@@ -28,9 +28,9 @@ use std::str::FromStr;
 use toml::{Table, Value};
 
 use self::edit::KeyEdit;
-pub(crate) use self::keys::SUSPECT_AFTER;
+pub use self::keys::SUSPECT_AFTER;
 use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
-pub(crate) use self::places::same_places_by_rule;
+pub use self::places::same_places_by_rule;
 use super::document::Document;
 use super::faults::{self, FAULT};
 use super::spread::PLACE_KEYS;
@@ -42,7 +42,7 @@ use engine::redis::rules::Rules;
 use engine::rerun::drills::NO_FAULT;
 
 /// The value that turns a setting off.
-pub(crate) const OFF: &str = "off";
+pub const OFF: &str = "off";
 
 /// A key with its new value, written as `KEY=VALUE` on the command line.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,12 +76,12 @@ impl std::fmt::Display for Setting {
 impl Setting {
     /// Returns whether the key is a directive of redis.conf for all nodes, and so suits any
     /// deployment.
-    pub(crate) fn is_directive(&self) -> bool {
+    pub fn is_directive(&self) -> bool {
         any_directive(&self.key).is_some()
     }
 
     /// Returns the setting with the unit that a bare number of a time has.
-    pub(crate) fn with_unit(mut self) -> Setting {
+    pub fn with_unit(mut self) -> Setting {
         if let (Ok(count), Some(time)) = (self.value.parse::<u64>(), self.duration())
             && count > 0
         {
@@ -91,7 +91,7 @@ impl Setting {
     }
 
     /// Returns the value as a duration, if the setting is one.
-    pub(crate) fn duration(&self) -> Option<Dur> {
+    pub fn duration(&self) -> Option<Dur> {
         let mut path: Vec<&str> = self.key.split('.').collect();
         if let [name] = path[..] {
             path.insert(0, if any_directive(name).is_some() { "config" } else { "sentinel" });
@@ -107,11 +107,7 @@ impl Setting {
 
 impl Source {
     /// Returns the source with `settings` applied to its text.
-    pub(crate) fn varied(
-        &self,
-        settings: &[Setting],
-        directives: Directives,
-    ) -> Result<Source, Error> {
+    pub fn varied(&self, settings: &[Setting], directives: Directives) -> Result<Source, Error> {
         let mut varied = self.with_text(varied_text(self, settings, directives)?);
         for setting in settings {
             varied.settings.push(self.secrets.in_setting(setting).with_unit().to_string());
@@ -232,7 +228,7 @@ pub fn varied_text(
 
 /// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
 /// once it has recovered. The scenario's other files need not exist.
-pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
+pub fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
     let mut has_end = has_key(scenario, "end");
     for Setting { key, value } in settings {
         if key == "end" {

@@ -2,8 +2,8 @@
 
 use toml::{Table, Value};
 
-use crate::scenario::spread::{NODE_TABLES, PLACE_KEYS, Spread, numbered};
-use crate::scenario::vary::Setting;
+use crate::spread::{NODE_TABLES, PLACE_KEYS, Spread, numbered};
+use crate::vary::Setting;
 use engine::base::{Error, error, text};
 use engine::world::net::NetModel;
 use engine::world::plan::{Formation, NodeSpec, Place, Plan};
@@ -86,7 +86,7 @@ fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
 
 /// Returns the settings that replace the lists of a file by the rule, if that places its nodes in
 /// the same way. Otherwise, there are none.
-pub(crate) fn same_places_by_rule(file: &Table, plan: &Plan) -> Vec<Setting> {
+pub fn same_places_by_rule(file: &Table, plan: &Plan) -> Vec<Setting> {
     let masters = match plan.formation {
         Formation::NodesConf { masters } => masters as usize,
         Formation::Replicas | Formation::Sentinel => 1,

@@ -4,11 +4,11 @@ use toml::Table;
 
 use super::keys::{directive_at, path_of};
 use super::{Setting, time_unit};
-use crate::scenario::Directives;
-use crate::support::files::shell_quote;
+use crate::Directives;
 use engine::base::{Dur, Error, error, text, tr};
 use engine::params::{Kind, Number, Unit};
 use engine::redis::rules::Version;
+use support::shell_quote;
 
 /// A timeout of up to this many milliseconds is most likely meant in seconds.
 const MAX_SECONDS: u64 = 60;

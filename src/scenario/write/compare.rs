@@ -4,7 +4,7 @@
 use std::fmt::Debug;
 
 use super::{expect, node};
-use crate::scenario::Scenario;
+use crate::Scenario;
 use engine::check::Script;
 use engine::world::plan::{NodeSpec, Plan};
 

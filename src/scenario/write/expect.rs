@@ -4,7 +4,7 @@ use toml_edit::Key;
 
 use super::steps::node_table;
 use super::{quoted, table, time, words};
-use crate::scenario::Scenario;
+use crate::Scenario;
 use engine::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use engine::check::{Count, Expect, Pattern, Role};
 
@@ -35,7 +35,7 @@ pub(super) fn pattern(event: &Pattern) -> [(&'static str, Option<String>); 3] {
 }
 
 /// Returns the key and value of an expectation.
-pub(in crate::scenario) fn expectation(expect: &Expect) -> (&'static str, String) {
+pub(crate) fn expectation(expect: &Expect) -> (&'static str, String) {
     let node_or_all = |node: &Option<String>, value: String| {
         format!("{{ {} = {value} }}", key(node.as_deref().unwrap_or("all")))
     };

@@ -17,7 +17,7 @@ use std::path::Path;
 
 pub(super) use expect::expectation;
 pub(super) use steps::{action_key, action_step, expectation_step};
-pub(crate) use steps::{action_step_text, command_line, step_text};
+pub use steps::{action_step_text, command_line, step_text};
 
 use self::compare::first_difference;
 use super::{Directives, Scenario, Source, lower, lower::EPOCH_US};
@@ -58,8 +58,7 @@ pub fn write(scenario: &Scenario) -> Result<String, Error> {
 }
 
 /// Returns whether two scenarios have the same deployment, clients and steps.
-#[cfg(feature = "lab")]
-pub(crate) fn have_same_plan(a: &Scenario, b: &Scenario) -> bool {
+pub fn have_same_plan(a: &Scenario, b: &Scenario) -> bool {
     first_difference(a, &Scenario { plan: b.plan.clone(), ..a.clone() }).is_none()
 }
 
@@ -167,8 +166,7 @@ unix-time = 1700000000
 [cluster]
 form = "nodes.conf"
 "#;
-        let scenario =
-            crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+        let scenario = crate::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         assert!(write(&scenario).expect("can be written").contains("\nunix-time = 1700000000\n"));
     }
 }

@@ -1,7 +1,7 @@
 //! Writes the addresses, hosts, racks and zones of the nodes that one table creates.
 
 use super::{list, put, put_if, quoted};
-use crate::scenario::lower::ipv4_pattern_offset;
+use crate::lower::ipv4_pattern_offset;
 use engine::base::Address;
 use engine::world::plan::{NodeSpec, Place};
 

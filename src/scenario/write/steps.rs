@@ -44,18 +44,18 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
 }
 
 /// Formats an action as a step, preceded by a blank line.
-pub(crate) fn action_step_text(plan: &Plan, at: Dur, action: &Action) -> String {
+pub fn action_step_text(plan: &Plan, at: Dur, action: &Action) -> String {
     let mut out = String::new();
     begin_table(&mut out, at);
     step_keys(&mut out, plan, &Step::new(at, action.clone()));
     out
 }
 
-pub(in crate::scenario) fn action_step(plan: &Plan, at: Dur, action: &Action) -> Table {
+pub(crate) fn action_step(plan: &Plan, at: Dur, action: &Action) -> Table {
     step_table(at, |out| step_keys(out, plan, &Step::new(at, action.clone())))
 }
 
-pub(in crate::scenario) fn expectation_step(at: Dur, expect: &Expect) -> Table {
+pub(crate) fn expectation_step(at: Dur, expect: &Expect) -> Table {
     step_table(at, |out| expectation_key(out, expect))
 }
 
@@ -147,7 +147,7 @@ fn after(trigger: &Trigger) -> String {
 }
 
 /// Formats a step's action and trigger, such as `kill = "n4", after = { what = "promoted" }`.
-pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
+pub fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
     action_text(plan, action)
         + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
 }
@@ -247,7 +247,7 @@ fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
 pub fn command_line(words: &[String]) -> String {
     let plain = |w: &str| {
         !w.is_empty()
-            && !crate::scenario::console::shell_line::is_shell_syntax(w)
+            && !crate::console::shell_line::is_shell_syntax(w)
             && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))
     };
     let quote = |w: &String| if plain(w) { w.clone() } else { engine::resp::quote(w.as_bytes()) };

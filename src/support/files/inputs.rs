@@ -16,13 +16,13 @@ static INPUTS: OnceLock<Mutex<BTreeSet<PathBuf>>> = OnceLock::new();
 static IS_COMPLETE: AtomicBool = AtomicBool::new(false);
 
 /// Protects every file that this process reads from now on.
-pub(crate) fn protect_inputs() {
+pub fn protect_inputs() {
     INPUTS.get_or_init(Mutex::default);
 }
 
 /// From now on, this process reads only the files that it has read before. So the texts that a
 /// browser sends cannot name others.
-pub(crate) fn allow_no_new_inputs() {
+pub fn allow_no_new_inputs() {
     IS_COMPLETE.store(true, Relaxed);
 }
 
@@ -32,13 +32,13 @@ pub(super) fn may_read(path: &Path) -> bool {
 }
 
 /// Opens a user's file for reading, and notes it as an input.
-pub(crate) fn open_input(path: &Path) -> io::Result<File> {
+pub fn open_input(path: &Path) -> io::Result<File> {
     note_input(path);
     File::open(path)
 }
 
 /// Notes an input that is not opened with [`open_input`].
-pub(crate) fn note_input(path: &Path) {
+pub fn note_input(path: &Path) {
     if let Some(mut inputs) = inputs() {
         inputs.insert(path.into());
         inputs.extend(fs::canonicalize(path));

@@ -5,6 +5,7 @@
 mod inputs;
 mod lock;
 mod number;
+pub(crate) mod paste;
 mod read;
 pub mod table;
 mod write;
@@ -16,26 +17,23 @@ use engine::base::{Bilingual, Error, tr};
 
 pub use engine::base::escape::{acts, printable};
 pub use engine::base::wording::size;
-pub(crate) use engine::base::{lookalike, wording::too_large};
-pub(crate) use inputs::{allow_no_new_inputs, note_input, open_input, protect_inputs};
+pub use engine::base::{lookalike, wording::too_large};
+pub use inputs::{allow_no_new_inputs, note_input, open_input, protect_inputs};
 pub use lock::lock_within;
 pub use read::Text;
-#[cfg(all(unix, feature = "lab", feature = "terminal"))]
-pub(crate) use read::read_limited;
-pub(crate) use read::{
-    decode_stream, decode_text, is_dash, load_text, nul_error, read_bytes, read_stdin,
-};
+#[cfg(unix)]
+pub use read::read_limited;
+pub use read::{decode_stream, decode_text, is_dash, load_text, nul_error, read_bytes, read_stdin};
 pub use write::Output;
-#[cfg(all(feature = "lab", feature = "terminal"))]
-pub(crate) use write::write_error;
-pub(crate) use write::{
+pub use write::write_error;
+pub use write::{
     create_if_absent, ensure_writable, free_name, has_contents, remove_leftovers, replace_file,
     replace_with, replace_without_sync, update_state,
 };
 
 /// Describes an error of the operating system in the current language, without its number. Rare
 /// errors keep the system's own words.
-pub(crate) fn os_error(error: &io::Error) -> String {
+pub fn os_error(error: &io::Error) -> String {
     let text = error.to_string();
     let english = text.split(" (os error ").next().unwrap_or_default();
     let chinese = match error.kind() {
@@ -66,8 +64,7 @@ pub(crate) fn os_error(error: &io::Error) -> String {
 }
 
 /// Like [`os_error`], with the path that the error is about.
-#[cfg(any(feature = "lab", feature = "terminal"))]
-pub(crate) fn path_error(path: &std::path::Path, error: &io::Error) -> Error {
+pub fn path_error(path: &std::path::Path, error: &io::Error) -> Error {
     Error::new(Bilingual::new(|| os_error(error))).at(path.display()).caused_by(error.kind().into())
 }
 

@@ -23,21 +23,21 @@ pub struct Text {
 ///
 /// # Errors
 /// If the file cannot be read, is too large, or is not text. The message does not include the path.
-pub(crate) fn load_text(path: &Path, limit: u64) -> Result<Text, Error> {
+pub fn load_text(path: &Path, limit: u64) -> Result<Text, Error> {
     decode_text(read_bytes(path, limit)?)
 }
 
 /// Returns whether the path is `-`, which stands for standard input or output.
-pub(crate) fn is_dash(path: &Path) -> bool {
+pub fn is_dash(path: &Path) -> bool {
     path == Path::new("-")
 }
 
-pub(crate) fn read_stdin(limit: u64) -> Result<Text, Error> {
+pub fn read_stdin(limit: u64) -> Result<Text, Error> {
     decode_text(read_limited(std::io::stdin(), limit)?)
 }
 
 /// Like [`load_text`], without decoding.
-pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
+pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
     if !super::inputs::may_read(path) {
         return Err(error!(
             "is not read for a browser, unless you name its scenario: `slotscope play FILE --browser`",
@@ -51,7 +51,7 @@ pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
 }
 
 /// Reads a stream to its end. More than `limit` bytes are an error, never a shortened result.
-pub(crate) fn read_limited(input: impl Read, limit: u64) -> Result<Vec<u8>, Error> {
+pub fn read_limited(input: impl Read, limit: u64) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
     input.take(limit.saturating_add(1)).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > limit {
@@ -68,7 +68,7 @@ fn unreadable(e: io::Error) -> Error {
 ///
 /// # Errors
 /// If the bytes are not text. The message says why.
-pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<Text, Error> {
+pub fn decode_text(bytes: Vec<u8>) -> Result<Text, Error> {
     // The page has no files. This keeps the tables of the encodings out of its WebAssembly.
     if cfg!(target_family = "wasm") {
         return Err(unreadable(io::ErrorKind::Unsupported.into()));
@@ -109,11 +109,11 @@ pub(super) fn guess_encoding(bytes: &[u8]) -> &'static Encoding {
 
 /// Removes a byte order mark, and converts the stream to UTF-8 if the mark is that of UTF-16. All
 /// other bytes stay as they are.
-pub(crate) fn decode_stream<R: Read>(input: R) -> impl Read {
+pub fn decode_stream<R: Read>(input: R) -> impl Read {
     DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input)
 }
 
-pub(crate) fn nul_error() -> Error {
+pub fn nul_error() -> Error {
     error!(
         "contains NUL bytes, so it is binary, or UTF-16 without a byte order mark: save it as UTF-8",
         "含有 NUL 字节，可能是二进制文件，或没有字节序标记的 UTF-16：请另存为 UTF-8"

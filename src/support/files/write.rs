@@ -10,7 +10,7 @@ use tempfile::NamedTempFile;
 
 use super::inputs::is_input;
 use super::lock_within;
-use crate::support::platform::files::temporary;
+use crate::platform::files::temporary;
 use engine::base::{Error, error};
 
 /// An output file that replaces the old file when it is complete. If it is
@@ -129,12 +129,12 @@ impl Write for Output {
 ///
 /// # Errors
 /// Returns a message with the path and the cause.
-pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> Result<(), Error> {
+pub fn replace_file(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     replace_with(path, |out| out.write_all(bytes))
 }
 
 /// Like [`replace_file`], for a command's own state, which it has read before.
-pub(crate) fn update_state(path: &Path, bytes: &[u8]) -> Result<(), Error> {
+pub fn update_state(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let mut out = Output::replace(path)?;
     out.write_all(bytes).map_err(|e| write_error(path, e))?;
     out.complete()
@@ -144,7 +144,7 @@ pub(crate) fn update_state(path: &Path, bytes: &[u8]) -> Result<(), Error> {
 ///
 /// # Errors
 /// Same as [`replace_file`].
-pub(crate) fn replace_without_sync(path: &Path, bytes: &[u8]) -> Result<(), Error> {
+pub fn replace_without_sync(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let mut out = Output::begin(path)?;
     out.write_all(bytes).map_err(|e| write_error(path, e))?;
     out.commit(Durability::Cached)
@@ -154,7 +154,7 @@ pub(crate) fn replace_without_sync(path: &Path, bytes: &[u8]) -> Result<(), Erro
 ///
 /// # Errors
 /// Same as [`replace_file`].
-pub(crate) fn replace_with(
+pub fn replace_with(
     path: &Path,
     write: impl FnOnce(&mut Output) -> io::Result<()>,
 ) -> Result<(), Error> {
@@ -167,7 +167,7 @@ pub(crate) fn replace_with(
 ///
 /// # Errors
 /// Returns a message with the path and the cause.
-pub(crate) fn create_if_absent(path: &Path, bytes: &[u8]) -> Result<bool, Error> {
+pub fn create_if_absent(path: &Path, bytes: &[u8]) -> Result<bool, Error> {
     let fail = |e: io::Error| write_error(path, e);
     if fs::symlink_metadata(path).is_ok() {
         return Ok(false);
@@ -182,12 +182,12 @@ pub(crate) fn create_if_absent(path: &Path, bytes: &[u8]) -> Result<bool, Error>
 }
 
 /// Returns whether the path leads to a file with exactly this text.
-pub(crate) fn has_contents(path: &Path, text: &str) -> bool {
+pub fn has_contents(path: &Path, text: &str) -> bool {
     path.is_file() && fs::read(path).is_ok_and(|bytes| bytes == text.as_bytes())
 }
 
 /// Returns the first of `name`, `name-2`, `name-3` and so on that is free.
-pub(crate) fn free_name(name: &str, is_free: impl Fn(&str) -> bool) -> String {
+pub fn free_name(name: &str, is_free: impl Fn(&str) -> bool) -> String {
     let mut candidate = name.to_string();
     let mut number = 1;
     while !is_free(&candidate) {
@@ -202,7 +202,7 @@ pub(crate) fn free_name(name: &str, is_free: impl Fn(&str) -> bool) -> String {
 ///
 /// # Errors
 /// Returns a message with the path and the cause.
-pub(crate) fn ensure_writable(path: &Path) -> Result<(), Error> {
+pub fn ensure_writable(path: &Path) -> Result<(), Error> {
     // Don't open a pipe: that would block until it has a reader, and closing it would send the
     // reader EOF.
     if fs::metadata(path).is_ok_and(|m| !m.is_file() && !m.is_dir()) {
@@ -213,7 +213,7 @@ pub(crate) fn ensure_writable(path: &Path) -> Result<(), Error> {
 }
 
 /// Removes temporary files left behind by processes that were killed while writing this file.
-pub(crate) fn remove_leftovers(path: &Path) {
+pub fn remove_leftovers(path: &Path) {
     let start = temp_prefix(path);
     let is_abandoned = |file: &Path| {
         file.is_file() && File::open(file).is_ok_and(|file| lock_within(&file, Duration::ZERO))
@@ -256,7 +256,7 @@ fn create_temp_file(
     Ok(file)
 }
 
-pub(crate) fn write_error(path: &Path, e: io::Error) -> Error {
+pub fn write_error(path: &Path, e: io::Error) -> Error {
     error!("cannot be written: {}", "无法写入：{}", cause(&e)).at(path.display()).caused_by(e)
 }
 

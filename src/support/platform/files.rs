@@ -55,7 +55,6 @@ pub fn is_executable(file: &fs::Metadata) -> bool {
 }
 
 /// Returns whether the file is known to belong to the user of this process.
-#[cfg(feature = "lab")]
 pub fn is_own(file: &fs::Metadata) -> bool {
     cfg_select! {
         unix => file.uid() == rustix::process::geteuid().as_raw(),

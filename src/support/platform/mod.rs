@@ -2,10 +2,7 @@
 //! which system they run on, except to leave out a module that only exists on one.
 
 pub mod files;
-#[cfg(any(feature = "lab", feature = "terminal"))]
 pub mod process;
-#[cfg(feature = "terminal")]
-pub mod terminal;
 
 use std::{env, fmt, io};
 
@@ -43,7 +40,7 @@ impl fmt::Display for UnixOnly {
     }
 }
 
-pub(crate) fn variable(name: &str) -> Option<String> {
+pub fn variable(name: &str) -> Option<String> {
     env::var_os(name)?.into_string().ok().filter(|value| !value.is_empty())
 }
 
@@ -61,7 +58,6 @@ pub fn state_folder() -> Option<String> {
 }
 
 /// Returns the user's locales, the most specific one first.
-#[cfg(feature = "terminal")]
 pub fn locales() -> [Option<String>; 3] {
     let general = variable("LANG");
     #[cfg(windows)]
@@ -69,7 +65,6 @@ pub fn locales() -> [Option<String>; 3] {
     [variable("LC_ALL"), variable("LC_MESSAGES"), general]
 }
 
-#[cfg(feature = "lab")]
 pub fn host_name() -> String {
     cfg_select! {
         unix => rustix::system::uname().nodename().to_string_lossy().into_owned(),
@@ -78,7 +73,6 @@ pub fn host_name() -> String {
 }
 
 /// Checks that a listener could use the address, without accepting a connection.
-#[cfg(feature = "terminal")]
 pub fn check_address(at: std::net::SocketAddr) -> io::Result<()> {
     use rustix::net::{self, AddressFamily, SocketType};
     #[cfg(windows)]

@@ -11,13 +11,13 @@ pub(crate) mod wrap;
 
 use anstyle::{AnsiColor, Style};
 
-use crate::support::files::printable;
-pub(crate) use engine::base::excerpt::{DEFAULT_WIDTH, excerpt};
-pub(crate) use engine::base::wording::{counted, first_few, grouped, reported_by};
+use crate::files::printable;
+pub use engine::base::excerpt::{DEFAULT_WIDTH, excerpt};
+pub use engine::base::wording::{counted, first_few, grouped, reported_by};
 use engine::base::{Error, listed, tr};
-pub(crate) use notice::{Severity, notice};
-pub(crate) use number::{ProgressTrack, ascii, bar, bytes, fine_percent, percent};
-pub(crate) use table::{Cell, Column, Table};
+pub use notice::{Severity, notice};
+pub use number::{ProgressTrack, ascii, bar, bytes, fine_percent, percent};
+pub use table::{Cell, Column, Table};
 
 /// The number of lines that a report should not exceed without `-v`.
 const SCREEN_LINES: usize = 24;
@@ -27,7 +27,7 @@ const MAX_NAMES: usize = 4;
 
 /// How much a report says.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Detail {
+pub enum Detail {
     /// `-q`: only the answer.
     Answer,
     /// The answer and what supports it, on one screen.
@@ -39,7 +39,7 @@ pub(crate) enum Detail {
 
 /// What a piece of text means to the reader. This selects its colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Tone {
+pub enum Tone {
     #[default]
     Plain,
     Strong,
@@ -53,7 +53,7 @@ pub(crate) enum Tone {
 
 /// The styles that a terminal may show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Styles {
+pub enum Styles {
     None,
     /// Bold and dim text.
     Brightness,
@@ -62,7 +62,7 @@ pub(crate) enum Styles {
 
 /// The place where a report is printed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Screen {
+pub struct Screen {
     pub width: usize,
     pub styles: Styles,
 }
@@ -101,7 +101,7 @@ enum Block {
 
 /// The output of a command, before it is laid out. The answer must be in its first three lines.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Report {
+pub struct Report {
     detail: Detail,
     blocks: Vec<Block>,
 }
@@ -270,7 +270,7 @@ impl Block {
 }
 
 /// Turns a clause into a sentence.
-pub(crate) fn sentence(clause: &str) -> String {
+pub fn sentence(clause: &str) -> String {
     let mut letters = clause.chars();
     // The name of a node keeps its spelling.
     let is_word =
@@ -282,7 +282,7 @@ pub(crate) fn sentence(clause: &str) -> String {
 }
 
 /// Returns the word that marks the result of a check in a table.
-pub(crate) fn result_cell(ok: bool) -> Cell {
+pub fn result_cell(ok: bool) -> Cell {
     if ok {
         Cell::new(Tone::Good, tr!("ok", "通过"))
     } else {
@@ -291,7 +291,7 @@ pub(crate) fn result_cell(ok: bool) -> Cell {
 }
 
 /// Lists the first few names, and counts the rest.
-pub(crate) fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
+pub fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
     if names.len() <= MAX_NAMES {
         return listed(names);
     }

@@ -1,12 +1,12 @@
 //! The one form in which errors, warnings and notes are printed.
 
 use super::{INDENT, Screen, Tone, wrap};
-use crate::support::files::printable;
+use crate::files::printable;
 use engine::base::excerpt::MARGIN;
 use engine::base::{Bilingual, Error, Lang, Message, tr};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Severity {
+pub enum Severity {
     Error,
     Warning,
     Note,
@@ -36,7 +36,7 @@ impl NoticeLabel {
 }
 
 /// Lays out the messages of an error in the current language. Each line ends with a newline.
-pub(crate) fn notice(severity: Severity, error: &Error, screen: Screen) -> String {
+pub fn notice(severity: Severity, error: &Error, screen: Screen) -> String {
     let mut lines = Vec::new();
     for message in error.messages() {
         if message.is_continuation() {
@@ -96,7 +96,7 @@ fn paint_excerpt(line: &str, screen: Screen) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::support::report::Styles;
+    use crate::report::Styles;
 
     #[test]
     fn an_error_has_a_label_an_excerpt_and_help() {

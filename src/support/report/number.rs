@@ -3,7 +3,7 @@
 const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
 
 /// Writes a share in whole per cent. Only none and all are `0%` and `100%`.
-pub(crate) fn percent(part: u64, whole: u64) -> String {
+pub fn percent(part: u64, whole: u64) -> String {
     match scaled(part, whole, 100) {
         0 if part > 0 => "<1%".into(),
         100 if part < whole => ">99%".into(),
@@ -12,7 +12,7 @@ pub(crate) fn percent(part: u64, whole: u64) -> String {
 }
 
 /// Like [`percent`], with two digits even for a small share: `12%`, `0.041%`.
-pub(crate) fn fine_percent(part: u64, whole: u64) -> String {
+pub fn fine_percent(part: u64, whole: u64) -> String {
     for places in (1..=4).rev() {
         let unit = 10u64.pow(places);
         let share = scaled(part, whole, 100 * unit) as u64;
@@ -27,7 +27,7 @@ pub(crate) fn fine_percent(part: u64, whole: u64) -> String {
 }
 
 /// Writes a size with three digits, in the units of redis.conf: `512 B`, `1.50 GiB`.
-pub(crate) fn bytes(count: u64) -> String {
+pub fn bytes(count: u64) -> String {
     for (unit, size) in [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)] {
         let hundredths = scaled(count, size, 100);
         let whole = hundredths / 100;
@@ -45,13 +45,13 @@ pub(crate) fn bytes(count: u64) -> String {
 }
 
 /// Draws a bar that is `columns` wide if `part` is `whole`.
-pub(crate) fn bar(part: u64, whole: u64, columns: usize) -> String {
+pub fn bar(part: u64, whole: u64, columns: usize) -> String {
     let eighths = scaled(part.min(whole), whole, columns as u64 * 8) as usize;
     "█".repeat(eighths / 8) + EIGHTHS[eighths % 8]
 }
 
 /// A bar on a track of a fixed width. It has two parts, so that each can get its own colour.
-pub(crate) struct ProgressTrack {
+pub struct ProgressTrack {
     pub filled: String,
     pub empty: String,
 }
@@ -65,7 +65,7 @@ impl ProgressTrack {
 }
 
 /// Replaces bars and the micro sign, for a terminal that has only ASCII.
-pub(crate) fn ascii(text: &str) -> String {
+pub fn ascii(text: &str) -> String {
     text.replace(|c| ('▁'..='▏').contains(&c), "#").replace("µs", "us")
 }
 

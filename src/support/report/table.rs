@@ -5,14 +5,14 @@
 
 use super::wrap::{self, width};
 use super::{INDENT, Screen, Tone};
-use crate::support::files::printable;
+use crate::files::printable;
 
 const GAP: &str = "  ";
 /// Text is not wrapped to fewer columns than this.
 const MIN_TEXT_WIDTH: usize = 24;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Column {
+pub struct Column {
     title: String,
     is_right_aligned: bool,
     /// The number of columns to which its cells may be wrapped. `None` if they never are.
@@ -42,7 +42,7 @@ impl Column {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Cell {
+pub struct Cell {
     text: String,
     tone: Tone,
 }
@@ -62,7 +62,7 @@ impl<T: AsRef<str>> From<T> for Cell {
 /// Rows of cells. If no column has a title, there is no header. A newline in a title starts a
 /// new line.
 #[derive(Clone, Debug)]
-pub(crate) struct Table {
+pub struct Table {
     columns: Vec<Column>,
     header: Vec<Cell>,
     rows: Vec<Vec<Cell>>,
@@ -220,7 +220,7 @@ fn shrink(group: &mut [ColumnWidth], room: usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::support::report::Styles;
+    use crate::report::Styles;
 
     fn lines(table: &Table, width: usize) -> Vec<String> {
         table.lines(Screen { width, styles: Styles::None })

@@ -18,17 +18,17 @@ pub fn shorten(text: &str, columns: usize) -> String {
 }
 
 /// Returns whether a character takes two columns, as Chinese ones do.
-pub(crate) fn is_wide(c: char) -> bool {
+pub fn is_wide(c: char) -> bool {
     c.width() == Some(2)
 }
 
 /// Pads text to `columns`.
-pub(crate) fn padded(text: &str, columns: usize) -> String {
+pub fn padded(text: &str, columns: usize) -> String {
     format!("{text}{}", " ".repeat(columns.saturating_sub(width(text))))
 }
 
 /// Wraps text to at most `room` columns. A word that is longer than a line is broken.
-pub(crate) fn wrap(text: &str, room: usize) -> Vec<String> {
+pub fn wrap(text: &str, room: usize) -> Vec<String> {
     lines(text, options(room).break_words(true))
 }
 

@@ -8,16 +8,12 @@ use serde::Serialize;
 
 use super::compare::{self, Comparison, Exceptions, Options, Row};
 use super::report::text;
-use crate::lab::measure::measure;
-use crate::lab::metric::{self, Metric};
-use crate::lab::report::rows::TrialRow;
-use crate::lab::samples::samples;
-use crate::lab::samples::{Samples, Unit};
-use crate::lab::stats::{self, Bootstrap};
-use crate::scenario::Scenario;
-use crate::support::report::{Column, Report, Table, Tone, counted};
 use engine::base::{Lang, tr};
 use engine::real_server::Executable;
+use lab::rows::TrialRow;
+use lab::{Bootstrap, Metric, Samples, Unit, measure, samples};
+use scenario::Scenario;
+use support::{Column, Report, Table, Tone, counted};
 
 /// Times up to this many ms are mostly the work of a processor, which takes no virtual time.
 const MIN_MS: f64 = 50.0;
@@ -48,11 +44,11 @@ pub(crate) fn trial(scenario: &Scenario, trial: u64, first_seed: u64) -> TrialRo
 }
 
 /// Returns the times whose median on the real side is too short to compare in virtual time.
-pub(crate) fn short_times(real: &Samples) -> Exceptions {
+pub fn short_times(real: &Samples) -> Exceptions {
     let mut short = Exceptions::new();
     for (variant, samples) in &real.variants {
         for (metric, values) in &samples.metrics {
-            let median = stats::quantile(&stats::sorted(values), 0.5);
+            let median = lab::quantile(&lab::sorted(values), 0.5);
             if Unit::of(metric) == Unit::Ms && median.is_some_and(|ms| ms.abs() <= MIN_MS) {
                 let why = tr!("work takes no virtual time", "处理本身不占用虚拟时间");
                 short.insert((variant.clone(), metric.clone()), why);
@@ -83,7 +79,7 @@ fn close_times(simulated: &Samples, real: &Samples) -> Exceptions {
         let Some(simulated) = simulated.variants.get(variant) else { continue };
         for (metric, values) in real.metrics.iter().filter(|(name, _)| Unit::of(name) == Unit::Ms) {
             let others = simulated.metrics.get(metric).map_or(&[][..], Vec::as_slice);
-            let all = stats::sorted(&[values, others].concat());
+            let all = lab::sorted(&[values, others].concat());
             if all.len() == real.trials + simulated.trials
                 && let [shortest, .., longest] = all[..]
                 && longest - shortest <= CLOSE_MS
@@ -99,7 +95,7 @@ fn close_times(simulated: &Samples, real: &Samples) -> Exceptions {
 
 fn remove_incomparable_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {
     // Real trials that an earlier release stored lack some metrics.
-    let has_account = |row: &TrialRow| metric::has_account(&row.metrics);
+    let has_account = |row: &TrialRow| lab::has_account(&row.metrics);
     let real_lacks_account = simulated.iter().any(has_account) && !real.iter().all(has_account);
     let is_incomparable = |metric: Metric| {
         real_lacks_account && (metric.needs_account() || metric.is_bound())
@@ -132,7 +128,7 @@ fn fill_missing_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {
 /// The result for one scenario and one program.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "result", content = "why", rename_all = "snake_case")]
-pub(crate) enum Judgement {
+pub enum Judgement {
     Agrees,
     /// Each harm or metric that differs, the most telling one first.
     Differs(Vec<String>),
@@ -169,7 +165,7 @@ impl Judgement {
 
 /// The results of many scenarios.
 #[derive(Debug, Serialize)]
-pub(crate) struct Agreement {
+pub struct Agreement {
     /// Each program by version and hash.
     programs: Vec<String>,
     #[serde(skip)]
@@ -181,7 +177,7 @@ pub(crate) struct Agreement {
 
 /// A scenario, and its result for each program.
 #[derive(Debug, Serialize)]
-pub(crate) struct Judged {
+pub struct Judged {
     pub name: String,
     pub results: Vec<Judgement>,
 }

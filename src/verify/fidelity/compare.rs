@@ -41,12 +41,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::recording::Recording;
-use crate::lab::samples::{Samples, Unit, VariantSamples};
-use crate::lab::stats;
-use crate::lab::stats::{Bootstrap, Interval};
-use crate::support::parallel::par_map;
-use crate::verify::tolerance::Tolerance;
+use crate::tolerance::Tolerance;
 use engine::base::tr;
+use lab::{Bootstrap, Interval, Samples, Unit, VariantSamples};
+use support::par_map;
 
 /// Metrics that the recorder itself controls. They are trial parameters, not results.
 pub const PARAMETER_METRICS: [&str; 6] =
@@ -236,7 +234,7 @@ impl Comparison {
 pub type Exceptions = BTreeMap<(String, String), String>;
 
 /// Like [`compare_recording`], without some more metrics.
-pub(crate) fn compare_recording(
+pub fn compare_recording(
     file: &str,
     simulated: &Samples,
     recording: &Recording,
@@ -384,8 +382,7 @@ impl Pair<'_> {
             let hits = self.values(side).len();
             (hits, side.trials.max(hits))
         };
-        let p =
-            stats::fisher_exact(hits_and_trials(self.simulated), hits_and_trials(self.recorded));
+        let p = lab::fisher_exact(hits_and_trials(self.simulated), hits_and_trials(self.recorded));
         Row { unit: Unit::Count, p: Some(p), ..self.row(Kind::Share, Verdict::Agrees) }
     }
 
@@ -393,7 +390,7 @@ impl Pair<'_> {
         let simulated = self.values(self.simulated);
         let recorded = self.values(self.recorded);
         let mut row = self.row(Kind::Value, Verdict::Agrees);
-        if let Some(ks) = stats::ks_two_sample(simulated, recorded) {
+        if let Some(ks) = lab::ks_two_sample(simulated, recorded) {
             row.ks_distance = Some(ks.distance);
             row.p = Some(ks.p);
         }
@@ -424,8 +421,8 @@ impl Pair<'_> {
 
     fn row(&self, kind: Kind, verdict: Verdict) -> Row {
         let side = |samples: &VariantSamples| {
-            let values = stats::sorted(self.values(samples));
-            let at = |q| stats::quantile(&values, q);
+            let values = lab::sorted(self.values(samples));
+            let at = |q| lab::quantile(&values, q);
             Side {
                 n: values.len(),
                 trials: samples.trials,
@@ -458,7 +455,7 @@ impl Pair<'_> {
 fn correct_p_values(rows: &mut [Row], kind: Kind) {
     let tested = Vec::from_iter(rows.iter_mut().filter(|row| row.kind == kind && row.p.is_some()));
     let p_values = Vec::from_iter(tested.iter().filter_map(|row| row.p));
-    for (row, corrected) in tested.into_iter().zip(stats::holm(&p_values)) {
+    for (row, corrected) in tested.into_iter().zip(lab::holm(&p_values)) {
         row.p_holm = Some(corrected);
     }
 }
@@ -553,7 +550,7 @@ mod tests {
     use super::*;
     use engine::base::Rng;
 
-    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/oracle");
 
     fn fixture(name: &str) -> Samples {
         Recording::read(&std::path::Path::new(FOLDER).join(name))
@@ -614,7 +611,7 @@ mod tests {
         let mut s = all.clone();
         for v in s.variants.values_mut() {
             if let Some(values) = v.metrics.get_mut(metric) {
-                let median = stats::quantile(&stats::sorted(values), 0.5).unwrap_or(0.0);
+                let median = lab::quantile(&lab::sorted(values), 0.5).unwrap_or(0.0);
                 for x in values {
                     *x += by * median;
                 }
@@ -644,7 +641,7 @@ mod tests {
     #[ignore = "slow: .ci/run long"]
     fn two_halves_of_a_recording_agree() {
         let recordings = ["S1_nt2000.json", "S2_nt2000.json", "S5_nt2000.json"];
-        for name in crate::support::sweep::every(3, recordings) {
+        for name in sampling::sweep::every(3, recordings) {
             let n = accepted(name, 12, quick(), |n| n / 2);
             assert!(n >= 10, "{name}: {n} of 12");
         }

@@ -1,13 +1,12 @@
 //! Runs the trials of a recording in the simulator, in the same arrangement as its recorder.
 
-use crate::lab::report::rows::TrialRow;
-use crate::scenario::Scenario;
-use crate::support::job::Job;
-use crate::support::parallel::{par_filter_map, par_map};
-use crate::verify::fidelity::cluster::{SCENARIOS, Setup, Trial};
-use crate::verify::fidelity::recording::Recording;
-use crate::verify::fidelity::{replication, sentinel};
+use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
+use crate::fidelity::recording::Recording;
+use crate::fidelity::{replication, sentinel};
 use engine::base::{Error, error};
+use lab::rows::TrialRow;
+use scenario::Scenario;
+use support::{Job, par_filter_map, par_map};
 
 /// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using
 /// only a few clusters would cover only a few phases. Recordings have more trials per cluster,
@@ -40,7 +39,7 @@ impl RecorderScript {
 }
 
 /// The number of trials to run, and the seed of the first.
-pub(crate) struct RecorderTrials {
+pub struct RecorderTrials {
     pub count: u64,
     pub seed: u64,
 }

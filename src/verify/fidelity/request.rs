@@ -1,16 +1,14 @@
 //! What a comparison with real servers is asked to do, and the folder for its real trials.
 
-use crate::lab::experiment::{FORMAT, Identity, Shard};
-use crate::lab::provenance::Provenance;
-use crate::lab::report::rows::TrialRow;
-use crate::lab::store::Store;
-use crate::scenario::{self, Scenario, Source, vary::Setting};
-use crate::support::job::Job;
 use engine::base::Error;
 use engine::redis::rules::Version;
+use lab::rows::TrialRow;
+use lab::{FORMAT, Identity, Provenance, Shard, Store};
+use scenario::{Scenario, Setting, Source};
 use std::path::Path;
+use support::Job;
 
-pub(crate) struct Request<'a> {
+pub struct Request<'a> {
     /// The number of trials on real servers.
     pub trials: u64,
     /// The number of trials in the model.

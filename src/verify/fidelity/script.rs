@@ -2,7 +2,6 @@
 //! injects a fault and measures the effects. Here, the same script runs step by step on a simulated
 //! world.
 
-use crate::lab::{measure::Metrics, stats};
 use engine::base::{Dur, Quantiles, Rng};
 use engine::redis::Addr;
 use engine::trace::HostId;
@@ -10,6 +9,7 @@ use engine::world::{
     World,
     plan::{Action, Formation, NodeSpec, Plan},
 };
+use lab::Metrics;
 
 /// Time to kill a process and wait for it to exit.
 pub(super) const KILL: Quantiles = Quantiles::new(800, 1100, 1500, 2500, 4000);
@@ -38,7 +38,7 @@ pub(super) fn empty_plan(base: &Plan, title: &str, nodes: Vec<NodeSpec>) -> Plan
 
 /// Returns the median, or `None` if there are no values.
 pub(super) fn median(values: &[f64]) -> Option<f64> {
-    stats::quantile(&stats::sorted(values), 0.5)
+    lab::quantile(&lab::sorted(values), 0.5)
 }
 
 /// Rounds to two decimals.

@@ -2,26 +2,25 @@
 //! way as `hunt` compares two builds.
 
 use super::virtual_time::{judge_recording, real_side};
-use crate::scenario::{self, Directives, Scenario, library, real::obstacles, vary::OFF};
-use crate::support::files::{free_name, has_contents, path_error, replace_file};
-use crate::support::job::Job;
-use crate::verify::fidelity::agreement::{Agreement, Judged, Judgement};
-use crate::verify::fidelity::request::Request;
-use crate::verify::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
-use crate::verify::hunt::{planted::Mistake, with_data};
+use crate::fidelity::agreement::{Agreement, Judged, Judgement};
+use crate::fidelity::request::Request;
+use crate::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
+use crate::hunt::{planted::Mistake, with_data};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::real_server::Executable;
 use engine::redis::rules::{Version, rule};
+use scenario::{Directives, OFF, Scenario, obstacles};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use support::{Job, free_name, has_contents, path_error, replace_file};
 
 /// Larger deployments are left out.
 const MAX_NODES: usize = 50;
 
 const RANDOM_SCENARIOS: u64 = 100;
 
-pub(crate) enum Subject {
+pub enum Subject {
     /// The scenario at this path.
     BuiltIn(String),
     /// The scenario that this seed draws.
@@ -53,7 +52,7 @@ impl Subject {
 }
 
 /// Returns the scenarios that `only` names, or all if it is empty.
-pub(crate) fn subjects(only: &[String]) -> Result<Vec<Subject>, Error> {
+pub fn subjects(only: &[String]) -> Result<Vec<Subject>, Error> {
     let mut paths = Vec::from_iter(library::all_paths());
     paths.sort();
     let mut subjects = Vec::from_iter(paths.into_iter().map(Subject::BuiltIn));
@@ -73,7 +72,7 @@ pub(crate) fn subjects(only: &[String]) -> Result<Vec<Subject>, Error> {
 }
 
 /// Compares each subject on each program. After Ctrl-C, returns the subjects that are complete.
-pub(crate) fn survey(
+pub fn survey(
     request: &Request<'_>,
     subjects: &[Subject],
     programs: &[Arc<Executable>],

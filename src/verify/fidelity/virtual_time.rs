@@ -1,18 +1,17 @@
 //! Runs the trials of the model, and of a real program on the same simulated clock and network.
 
 use super::recorder_trials::RecorderTrials;
-use crate::lab::report::rows::TrialRow;
-use crate::scenario::{self, Scenario, library, vary::OFF};
-use crate::support::job::Job;
-use crate::support::parallel::par_filter_map;
-use crate::verify::fidelity::agreement::{self, Judgement};
-use crate::verify::fidelity::compare::Comparison;
-use crate::verify::fidelity::request::Request;
+use crate::fidelity::agreement::{self, Judgement};
+use crate::fidelity::compare::Comparison;
+use crate::fidelity::request::Request;
 use engine::base::Error;
 use engine::real_server::Executable;
 use engine::redis::rules::{Rules, rule};
+use lab::rows::TrialRow;
+use scenario::{OFF, Scenario};
 use std::path::Path;
 use std::sync::Arc;
+use support::{Job, par_filter_map};
 
 /// Compares a scenario whose script is that of a recording.
 pub(crate) fn judge_recording(
@@ -67,7 +66,7 @@ pub(crate) fn real_side(request: &Request<'_>, scenario: &Scenario) -> Scenario 
     real
 }
 
-pub(crate) fn real_trials(
+pub fn real_trials(
     request: &Request<'_>,
     scenario: &Scenario,
     program: &Arc<Executable>,
@@ -78,7 +77,7 @@ pub(crate) fn real_trials(
     trials(&real, request.trials, request.seed, job)
 }
 
-pub(crate) fn compare(
+pub fn compare(
     request: &Request<'_>,
     scenario: &Scenario,
     program: &Executable,

@@ -4,14 +4,14 @@ use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
 use super::signature::{Signature, signatures_of};
 use super::{catch_panic, run};
-use crate::scenario::Scenario;
-use crate::support::parallel::{par_filter_map, par_map};
 use engine::base::Dur;
 use engine::check::{Expect, Invariant, Outcome, Writes};
 use engine::redis::rules::{Rule, Rules, Version, all};
+use scenario::Scenario;
+use support::{par_filter_map, par_map};
 
 /// The largest number of runs per version.
-pub(crate) const RUNS: u64 = 20;
+pub const RUNS: u64 = 20;
 /// The number of runs that are enough for a version if they all show the defect, or none does
 /// although nearly all do in the scenario's own version.
 const FIRST_RUNS: u64 = 4;
@@ -27,7 +27,7 @@ const PAUSES: [Dur; 2] = [Dur::ms(500), Dur::secs(2)];
 
 /// The impact of a run on its clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ClientImpact {
+pub struct ClientImpact {
     /// Number of acknowledged writes that were lost.
     pub lost: u64,
     /// Longest period during which a shard accepted no writes.
@@ -43,7 +43,7 @@ impl ClientImpact {
     /// Returns the minimum cost at which another run counts as reproducing the defect. If the
     /// scenario has expectations about writes, the cost is part of the defect, and the minimum is
     /// half the cost of the scenario's own run. Otherwise, it is zero.
-    pub(crate) fn minimum(scenario: &Scenario, outcome: &Outcome) -> ClientImpact {
+    pub fn minimum(scenario: &Scenario, outcome: &Outcome) -> ClientImpact {
         if !scenario.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
             return ClientImpact::default();
         }
@@ -262,7 +262,7 @@ pub(super) enum RuleSearch {
 /// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real
 /// servers are more likely to reproduce it too. The returned scenario uses the seed that loses the
 /// most writes.
-pub(crate) fn make_reproducible(
+pub fn make_reproducible(
     original: &Scenario,
     invariants: &[&'static Invariant],
     runs: u64,

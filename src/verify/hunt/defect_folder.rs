@@ -5,14 +5,14 @@ use std::sync::{Arc, atomic::AtomicBool};
 use std::{fs, path::Path};
 
 use super::script::{self, ShellScript};
-use crate::scenario::{self, Scenario};
-use crate::support::files::{free_name, has_contents, path_error, printable, replace_file};
-use crate::verify::hunt::report::{self, BugReport};
-use crate::verify::hunt::results::Written;
-use crate::verify::servers::processes::Program;
+use crate::hunt::report::{self, BugReport};
+use crate::hunt::results::Written;
+use crate::servers::processes::Program;
 use engine::base::Error;
 use engine::check::Invariant;
 use engine::real_server::Executable;
+use scenario::Scenario;
+use support::{free_name, has_contents, path_error, printable, replace_file};
 
 const SCENARIO: &str = "scenario.toml";
 const SCRIPT: &str = "reproduce.sh";
@@ -20,10 +20,10 @@ const PAGE: &str = "report.md";
 /// The ports in a saved script begin here.
 const FIRST_PORT: u16 = 21_001;
 /// The files that [`write`](fn@write) makes.
-pub(crate) const FILES: [&str; 3] = [SCENARIO, SCRIPT, PAGE];
+pub const FILES: [&str; 3] = [SCENARIO, SCRIPT, PAGE];
 
 /// The real servers that a defect is repeated on.
-pub(crate) struct Witnesses {
+pub struct Witnesses {
     /// The programs that run its scenario in virtual time.
     pub in_virtual_time: Vec<Arc<Executable>>,
     /// The programs that run its script on the wall clock, `trials` times each.
@@ -44,7 +44,7 @@ pub(crate) fn name_for(scenario: &Scenario, dir: &Path, name: &str) -> Result<St
 
 /// Writes the [`FILES`] for a scenario that violates the `broken` invariants, and adds to the
 /// report what the witnesses show.
-pub(crate) fn write(
+pub fn write(
     folder: &Path,
     scenario: &Scenario,
     broken: &[&'static Invariant],

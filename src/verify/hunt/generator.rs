@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use super::swarm::{Kind, all_hosts, command, initial_owner, master_count, move_command};
-use crate::slot::{SLOTS, key_slot};
 use engine::base::{Dur, Rng};
 use engine::redis::tools::{cli::master_range, clients::ClientSpec};
 use engine::world::plan::{Action, NodeSpec, Plan, Step};
+use slot::{SLOTS, key_slot};
 
 /// Maximum duration of a fault that ends before the final repair.
 const MAX_FAULT_MS: u32 = 15_000;

@@ -10,7 +10,7 @@ use engine::check::{Invariant, InvariantResult, invariant};
 /// Violations that the user already knows about. A run shows one of them if it has a violation
 /// with the same [`Signature`].
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Known(BTreeSet<Signature>);
+pub struct Known(BTreeSet<Signature>);
 
 impl Known {
     /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines
@@ -18,7 +18,7 @@ impl Known {
     ///
     /// # Errors
     /// If a line does not begin with the name of a check.
-    pub(crate) fn parse(text: &str) -> Result<Known, Error> {
+    pub fn parse(text: &str) -> Result<Known, Error> {
         let signatures = entries(text).into_iter().map(|entry| parse_entry(&entry));
         Ok(Known(signatures.collect::<Result<_, _>>()?))
     }

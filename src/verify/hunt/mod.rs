@@ -37,14 +37,14 @@ pub(crate) mod with_data;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use crate::scenario::Scenario;
 use engine::base::{Dur, Error, error, halt};
 use engine::check::invariant::{self, INVARIANTS, InvariantResult};
 use engine::check::{self, Downtime, Invariant, InvariantStatus, Outcome};
 use engine::trace::Level;
 use engine::world::World;
+use scenario::Scenario;
 
-pub(crate) use known::Known;
+pub use known::Known;
 use seed::Damage;
 use swarm::Fault;
 

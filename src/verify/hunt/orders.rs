@@ -8,13 +8,13 @@
 
 use std::{ops::Range, sync::Arc};
 
-use crate::scenario::Scenario;
 use engine::base::{Dur, SimTime};
 use engine::check::happening::{Pattern, happening};
 use engine::trace::{Event, Level};
 use engine::world::plan::Action;
 use engine::world::plan::Step;
 use engine::world::{NO_HOST, World, trigger::Trigger};
+use scenario::Scenario;
 
 /// The events whose propagation order is varied.
 const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
@@ -151,7 +151,7 @@ mod tests {
     use std::{collections::BTreeSet, path::Path};
 
     use super::*;
-    use crate::verify::hunt::run;
+    use crate::hunt::run;
     use engine::trace::{Fact, HostId};
 
     #[test]
@@ -168,7 +168,7 @@ mod tests {
             at = "1s"
             do.kill = ["n1", "n6"]
         "#;
-        let s = crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+        let s = scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let heard = |s: Scenario| -> Vec<HostId> {
             let events = run(&s).world.trace.events;
             let later = events.iter().skip_while(|e| !matches!(e.fact, Fact::Promoted { .. }));

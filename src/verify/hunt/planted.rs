@@ -7,8 +7,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::scenario::Scenario;
 use engine::redis::rules::{Rule, Rules, Version};
+use scenario::Scenario;
 
 /// The rules that can cost neither time nor writes. They decide about bytes on the wire, the form
 /// of an error, or entries and keys that are left over.
@@ -26,7 +26,7 @@ const HARMLESS: [&str; 9] = [
 
 /// A version in which one rule has a wrong value.
 #[derive(Clone, Debug)]
-pub(crate) struct Mistake {
+pub struct Mistake {
     pub version: Version,
     pub rule: &'static str,
     pub value: String,

@@ -1,41 +1,41 @@
 //! Plants mistakes in the model, and measures which of them `hunt` and `verify` notice.
 
 use super::duel::SeedPlan;
-use crate::scenario::Scenario;
-use crate::support::job::Job;
-use crate::verify::hunt::duel::{
+use crate::hunt::duel::{
     Both, Case, Difference, Duel, Effort, Judge, Origin, Referee, Ruling, Side,
 };
-use crate::verify::hunt::planted::Mistake;
+use crate::hunt::planted::Mistake;
 use engine::base::Dur;
 use engine::base::{Error, Lang};
 use engine::real_server::Executable;
 use engine::redis::rules::Rule;
+use scenario::Scenario;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use std::time::Instant;
+use support::Job;
 
 /// The effort of `verify --all --trials 3` in aimed scenarios.
 const EFFORT: Effort = Effort { seeds: 3, simulated: None };
 
 /// What the checks have made of one mistake.
-pub(crate) struct PlantedTrial {
+pub struct PlantedTrial {
     pub mistake: Mistake,
     pub by_hunt: HuntResult,
     /// The first scenario in which `verify` says "differs".
     pub by_verify: Option<String>,
 }
 
-pub(crate) enum HuntResult {
+pub enum HuntResult {
     Noticed(Box<Difference>),
     NotNoticed,
     OutOfTime { pairs: u64 },
 }
 
 /// The checks that each mistake is given to.
-pub(crate) struct Planting<'a> {
+pub struct Planting<'a> {
     pub bases: &'a [Scenario],
     pub aimed: &'a [Case],
     pub faults: &'a [String],
@@ -159,7 +159,7 @@ impl Referee for UntilNoticed<'_> {
 }
 
 /// Names a scenario without its folder, so that it fits into the table.
-pub(crate) fn short_name(origin: &Origin) -> String {
+pub fn short_name(origin: &Origin) -> String {
     match origin {
         Origin::Aimed(path) => path.rsplit('/').next().unwrap_or(path).into(),
         Origin::Seed(_) => origin.to_string(),

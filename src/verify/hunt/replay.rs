@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use super::defect::Defect;
 use super::run;
-use crate::scenario::Scenario;
-use crate::support::parallel::par_filter_map;
 use engine::base::Error;
 use engine::real_server::Executable;
+use scenario::Scenario;
+use support::par_filter_map;
 
 /// The number of seeds that are tried at once.
 const ROUND: u64 = 10;

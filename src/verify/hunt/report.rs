@@ -8,9 +8,6 @@ use super::defect::{
     Defect, FRESH_HITS, Frequency, Reproduction, RuleChange, RuleSearch, same_rules,
 };
 use super::{replay::RealReplay, report_events::timeline, run};
-use crate::lab::steps::{step_in_words, with_routine};
-use crate::scenario::Scenario;
-use crate::support::files::{self, printable};
 use engine::base::{Dur, Lang};
 use engine::check::{Invariant, InvariantResult, Outcome, Role, Violation, ledger, role_of};
 use engine::real_server::Executable;
@@ -19,13 +16,16 @@ use engine::trace::Level;
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
 use engine::world::trigger::Trigger;
+use lab::{step_in_words, with_routine};
+use scenario::Scenario;
+use support::printable;
 
-pub(crate) use super::defect::{ClientImpact, RUNS, make_reproducible};
+pub use super::defect::{ClientImpact, RUNS, make_reproducible};
 
 /// Removes the temporary files that a killed process left in the folder of a report.
 pub(crate) fn remove_leftovers(folder: &Path) {
     for name in ["scenario.toml", "reproduce.sh", "report.md"] {
-        files::remove_leftovers(&folder.join(name));
+        support::remove_leftovers(&folder.join(name));
     }
 }
 
@@ -313,9 +313,9 @@ pub(crate) fn escape_markdown(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::load;
-    use crate::verify::hunt::wanted;
+    use crate::hunt::wanted;
     use engine::redis::rules::{Rules, all};
+    use scenario::load;
 
     #[test]
     fn names_costs_versions_and_log_lines() {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::report::in_words;
-use crate::scenario::Scenario;
-use crate::support::files::printable;
 use engine::base::{Dur, SimTime};
 use engine::check::{InvariantResult, Outcome};
 use engine::redis::registry::NodeName;
 use engine::trace::{Fact, HostId, Level, LogLevel, Names as _, NodeId, log::Logger, read};
 use engine::world::World;
+use scenario::Scenario;
+use support::printable;
 
 /// Stands in the column of nodes for steps and violations.
 const NO_NODE: &str = "==>";

@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
 use super::signature::{Signature, signatures, signatures_of};
 use super::{Tally, catch_panic, run, run_for_search, tally, wanted};
-use crate::scenario::Scenario;
 use engine::check::invariant::{INVARIANTS, Kind};
 use engine::check::{Invariant, Violation};
+use scenario::Scenario;
 
 pub(crate) use super::seed::Damage;
 
 /// The results of consecutive seeds, beginning with the first seed of the search.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct SearchResults {
+pub struct SearchResults {
     /// Number of seeds that ran to their end.
     pub run: u64,
     /// Number of seeds that showed only known violations.
@@ -51,7 +51,7 @@ struct SavedTally {
 
 /// Violations whose descriptions differ only in numbers.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Way {
+pub struct Way {
     pub seeds: u64,
     /// The first seed and its description. One without stray commands takes precedence, and then
     /// one without an earlier violation.
@@ -78,7 +78,7 @@ impl Way {
 
 /// A way of violating an invariant that does not follow from another.
 #[derive(Clone, Debug)]
-pub(crate) struct RootCause {
+pub struct RootCause {
     pub invariant: &'static str,
     pub way: Way,
     /// The other invariants that are violated after it.
@@ -131,7 +131,7 @@ impl SavedTally {
 
 impl SearchResults {
     /// Returns the number of seeds that these results cover.
-    pub(crate) fn seeds(&self) -> u64 {
+    pub fn seeds(&self) -> u64 {
         self.run + self.panicked.len() as u64
     }
 
@@ -189,7 +189,7 @@ impl SearchResults {
     }
 
     /// Returns the recorded defect whose report shows this way of violating an invariant.
-    pub(crate) fn defect_of_way(&self, invariant: &str, way: &Way) -> Option<&ReportedDefect> {
+    pub fn defect_of_way(&self, invariant: &str, way: &Way) -> Option<&ReportedDefect> {
         let violation = way.signature(invariant);
         self.defects.iter().find(|defect| defect.shows(&violation, way.is_stray))
     }
@@ -213,7 +213,7 @@ impl SearchResults {
     }
 
     /// Returns each way in which an invariant was violated.
-    pub(crate) fn violations(&self) -> Vec<(&'static str, Way)> {
+    pub fn violations(&self) -> Vec<(&'static str, Way)> {
         let mut all = Vec::new();
         for invariant in INVARIANTS.iter().filter(|invariant| invariant.kind != Kind::Sometimes) {
             let Some(count) = self.counts.get(invariant.name) else { continue };
@@ -223,7 +223,7 @@ impl SearchResults {
     }
 
     /// Returns the violations by their causes. Those of `targets` always stand for themselves.
-    pub(crate) fn causes(&self, targets: &[&'static Invariant]) -> Vec<RootCause> {
+    pub fn causes(&self, targets: &[&'static Invariant]) -> Vec<RootCause> {
         let mut causes = Vec::new();
         let mut followers = Vec::new();
         for (invariant, way) in self.violations() {
@@ -245,7 +245,7 @@ impl SearchResults {
     }
 
     /// Returns the results of each invariant.
-    pub(crate) fn tally(&self) -> Vec<Tally> {
+    pub fn tally(&self) -> Vec<Tally> {
         let mut tallies = tally(&[]);
         for tally in &mut tallies {
             let Some(saved) = self.counts.get(tally.invariant) else { continue };
@@ -259,7 +259,7 @@ impl SearchResults {
 
 /// A defect for which the search has written a folder.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ReportedDefect {
+pub struct ReportedDefect {
     /// Name of the folder.
     pub name: String,
     /// Number of seeds that trigger the defect.
@@ -281,7 +281,7 @@ pub(crate) struct ReportedDefect {
 
 /// The outcome of writing a defect's report folder.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Written {
+pub struct Written {
     pub is_repeatable: bool,
     pub is_confirmed: bool,
 }

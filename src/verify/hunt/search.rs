@@ -13,12 +13,12 @@ use super::results::{ReportedDefect, SearchResults, Written, invariants};
 use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
 use super::store::{self, SearchStore};
 use super::{Hunt, Known, catch_panic, defect_folder, report, shrink::keep_repeatable_steps};
-use crate::scenario::{self, Scenario, Source};
-use crate::support::parallel::{par_map, par_map_until};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::check::Invariant;
 use engine::trace::MODEL;
+use scenario::{Scenario, Source};
+use support::{par_map, par_map_until};
 
 /// Maximum number of seeds that run before their results are added up. This limits memory and the
 /// size of the journal.
@@ -32,7 +32,7 @@ const MAX_SAVED_SEED: u64 = i64::MAX as u64 - report::RUNS;
 const RECHECKED_SEEDS: u64 = 16;
 
 /// The options that affect the results of a search.
-pub(crate) struct SearchOptions {
+pub struct SearchOptions {
     pub first_seed: u64,
     /// The kinds of faults to inject. Empty means all that suit the deployment.
     pub faults: Vec<String>,
@@ -44,7 +44,7 @@ pub(crate) struct SearchOptions {
 }
 
 /// The parts of a search that involve the terminal, the clock or real servers.
-pub(crate) trait Driver: Sync {
+pub trait Driver: Sync {
     /// Returns whether another seed may start.
     fn has_time(&self) -> bool;
 
@@ -64,10 +64,10 @@ pub(crate) trait Driver: Sync {
 }
 
 /// A seed whose run is what the search looks for, and the invariants that it violates.
-pub(crate) type Hit = (u64, Vec<&'static Invariant>);
+pub type Hit = (u64, Vec<&'static Invariant>);
 
 /// A search and its results so far.
-pub(crate) struct Search {
+pub struct Search {
     pub hunt: Hunt,
     pub options: SearchOptions,
     store: Option<SearchStore>,
@@ -84,7 +84,7 @@ pub(crate) struct Search {
 impl Search {
     /// # Errors
     /// If the options don't suit the deployment.
-    pub(crate) fn new(base: &Scenario, options: SearchOptions) -> Result<Search, Error> {
+    pub fn new(base: &Scenario, options: SearchOptions) -> Result<Search, Error> {
         let mut hunt = Hunt::new(base, &options.faults)?;
         if options.orders {
             hunt.try_orders(&options.targets, &options.known)?;
@@ -108,7 +108,7 @@ impl Search {
     ///
     /// # Errors
     /// If a scenario file cannot express the deployment or the seeds up to `last_seed`.
-    pub(crate) fn check_savable(&self, last_seed: u64) -> Result<(), Error> {
+    pub fn check_savable(&self, last_seed: u64) -> Result<(), Error> {
         if last_seed > MAX_SAVED_SEED {
             return Err(error!(
                 "seed {last_seed} is too large to be saved in a scenario",
@@ -124,7 +124,7 @@ impl Search {
     }
 
     /// Returns the run in which a seed is a hit.
-    pub(crate) fn scenario_of(&self, seed: u64) -> Scenario {
+    pub fn scenario_of(&self, seed: u64) -> Scenario {
         self.hunt.search_for(seed, &self.options.targets, &self.options.known).scenario
     }
 
@@ -134,7 +134,7 @@ impl Search {
     ///
     /// # Errors
     /// If the folder can't be written, is in use by another process or belongs to another search.
-    pub(crate) fn open_store(
+    pub fn open_store(
         &mut self,
         dir: &Path,
         source: &Source,
@@ -187,7 +187,7 @@ impl Search {
     }
 
     /// Returns the number of seeds that have finished.
-    pub(crate) fn finished_seeds(&self) -> u64 {
+    pub fn finished_seeds(&self) -> u64 {
         self.results.seeds() + self.pending.len() as u64
     }
 
@@ -195,12 +195,7 @@ impl Search {
     ///
     /// # Errors
     /// If the folder can't be written.
-    pub(crate) fn run(
-        &mut self,
-        count: u64,
-        driver: &dyn Driver,
-        stop: &AtomicBool,
-    ) -> Result<(), Error> {
+    pub fn run(&mut self, count: u64, driver: &dyn Driver, stop: &AtomicBool) -> Result<(), Error> {
         let goes_on = || !stop.load(Ordering::Relaxed) && driver.has_time();
         // The results and the bug reports are stored, so they are in English.
         Lang::En.scope(|| {
@@ -215,7 +210,7 @@ impl Search {
 
     /// Returns the results of all seeds up to the first unfinished one, and the first hit among
     /// them that has no report.
-    pub(crate) fn summary(&self) -> (SearchResults, Option<Hit>) {
+    pub fn summary(&self) -> (SearchResults, Option<Hit>) {
         let mut results = self.results.clone();
         let mut unreported =
             self.first_hit.as_ref().map(|(seed, hit)| (*seed, invariants(&hit.to_report)));
@@ -437,7 +432,7 @@ enum ReportStatus {
 
 /// Names a reduced scenario after its violations, makes it expect them, and records the version of
 /// the model.
-pub(crate) fn prepare_for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
+pub fn prepare_for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
     small.script.breaks = broken.to_vec();
     let results = super::run(&small).invariants;
     if let Some(violation) = report::violations_of(&results, broken).next() {

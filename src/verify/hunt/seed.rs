@@ -56,7 +56,7 @@ pub(super) struct SeedFindings {
 
 /// What a run has cost beyond the price of its faults. Writes weigh more than time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Damage {
+pub struct Damage {
     pub lost_writes: u64,
     pub lost_ms: u64,
 }

@@ -104,7 +104,7 @@ const TIMEOUTS_AFTER_STORY: u64 = 6;
 
 impl Fault {
     /// Returns the description in the current language.
-    pub(crate) fn description(&self) -> &'static str {
+    pub fn description(&self) -> &'static str {
         localized(self.doc, self.doc_zh).get(Lang::current())
     }
 

@@ -1,12 +1,12 @@
 //! What `slotscope hunt` gives its faults to: the model, a real program, or two sides to compare.
 
-use crate::scenario::Scenario;
-use crate::verify::hunt::duel::{Both, Side};
+use crate::hunt::duel::{Both, Side};
 use engine::base::{Error, error, text};
 use engine::trace::Level;
 use engine::world::World;
+use scenario::Scenario;
 
-pub(crate) enum HuntTarget {
+pub enum HuntTarget {
     Model,
     Program(Side),
     Comparison(Both<Side>),

@@ -7,10 +7,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{catch_panic, run_for_search};
-use crate::scenario::Scenario;
 use engine::base::tr;
 use engine::check::{InvariantResult, Violation};
 use engine::redis::rules::{Rules, Version, rule};
+use scenario::Scenario;
 
 struct KnownDefect {
     /// The [`Violation::kind`].
@@ -86,7 +86,7 @@ const KNOWN_DEFECTS: &[KnownDefect] = &[
 
 /// The known defect that a violation is like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Precedent {
+pub struct Precedent {
     source: Source,
     fixed_in: Option<Version>,
 }
@@ -147,7 +147,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::verify::hunt::run;
+    use crate::hunt::run;
 
     #[test]
     fn rows_name_violations_rules_and_values_that_exist() {
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn a_symptom_is_new_in_a_version_that_has_the_fix() {
-        let scenario = crate::scenario::load(Path::new("ghost-keys")).expect("a scenario");
+        let scenario = scenario::load(Path::new("ghost-keys")).expect("a scenario");
         let results = run(&scenario).invariants;
         let ghosts = results.iter().find(|result| result.invariant.name == "no-ghost-keys");
         let (_, violation) = ghosts.and_then(|result| result.violation()).expect("a violation");

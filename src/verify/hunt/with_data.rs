@@ -4,11 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{Hunt, WINDOW};
-use crate::scenario::vary::Setting;
-use crate::scenario::{Directives, Scenario};
 use engine::base::{Dur, Error, Rng};
 use engine::redis::rules::Version;
 use engine::world::plan::{Action, Step};
+use scenario::{Directives, Scenario, Setting};
 
 const DEPLOYMENTS: [&str; 2] = ["hunt/cluster", "hunt/sentinel"];
 const SIZES: [&str; 3] = ["data.size=20mb", "data.size=100mb", "data.size=400mb"];

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::verify::servers::scratch::Scratch;
+use crate::servers::scratch::Scratch;
 use engine::base::Error;
 
 const SHELL: &str = "/bin/sh";

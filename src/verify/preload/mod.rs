@@ -16,12 +16,12 @@ mod processor;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::support::files::path_error;
-use crate::verify::servers::processes::{Program, search_path};
+use crate::servers::processes::{Program, search_path};
 use engine::base::{Error, error, text};
 use engine::real_server::Executable;
 #[cfg(has_preload)]
 use process::machine_for;
+use support::path_error;
 
 /// The number of bytes of its SHA-256 that name a program.
 const HASH_BYTES: usize = 4;
@@ -32,7 +32,7 @@ const SANITIZERS: [&str; 3] = ["__asan_init", "__tsan_init", "__msan_init"];
 ///
 /// # Errors
 /// If there is none, or if it cannot run in virtual time.
-pub(crate) fn find(path: &Path) -> Result<Arc<Executable>, Error> {
+pub fn find(path: &Path) -> Result<Arc<Executable>, Error> {
     let Program { path, release, .. } = Program::find(Some(path))?;
     let path = search_path(&path).unwrap_or(path);
     let file = std::fs::read(&path).map_err(|e| path_error(&path, &e))?;

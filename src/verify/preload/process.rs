@@ -17,10 +17,10 @@ use tempfile::TempDir;
 
 use super::channel::{Channel, MAX_TURN};
 use super::{folder::Folder, processor::Processor};
-use crate::support::files::path_error;
 use engine::base::{Error, error, text};
 use engine::real_server::wire::{COPY_FOLDER, Note};
 use engine::real_server::{End, Executable, Machine, NewMachine};
+use support::path_error;
 
 const LOG: &str = "log";
 const ERRORS: &str = "errors";

@@ -5,11 +5,11 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::login::Login;
-use crate::support::files::shell_quote;
 use engine::trace::{HostId, Level};
 use engine::world::World;
 use engine::world::conf_file::Site;
 use engine::world::plan::{Formation, NodeSpec, Plan};
+use support::shell_quote;
 
 /// The folder of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]

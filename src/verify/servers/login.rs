@@ -7,7 +7,7 @@ use engine::world::plan::NodeSpec;
 /// What scripts send to show a node's state and to form a cluster.
 const REQUESTS: [&[&str]; 3] = [&["ROLE"], &["INFO"], &["CLUSTER", "MEET", "127.0.0.1", "7000"]];
 
-pub(crate) struct Login {
+pub struct Login {
     /// `None` for the default user.
     pub user: Option<String>,
     /// Empty if the default user needs none.

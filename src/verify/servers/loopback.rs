@@ -5,14 +5,13 @@ use std::{collections::BTreeSet, ops::RangeInclusive, path::Path, sync::Arc};
 
 use super::login::Login;
 use super::proxy;
-use crate::scenario::real::{absolute, overridden_settings};
-use crate::scenario::step_text;
 use engine::base::{Address, Dur, tr};
 use engine::params::{Config, ReplicaOf, SentinelConf};
 use engine::redis::{Addr, tools::clients::ClientSpec};
 use engine::world::conf_file::Site;
 use engine::world::net::NetModel;
 use engine::world::plan::{Action, ClockSpec, NodeSpec, Plan};
+use scenario::{absolute, overridden_settings, step_text};
 
 /// Maximum number of nodes. Each is a process on this machine.
 pub const MAX_PROCESSES: usize = 60;
@@ -275,7 +274,6 @@ impl Moves {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario;
 
     fn plan(text: &str) -> Plan {
         let s = scenario::parse("test", text, std::path::Path::new("")).expect("a scenario");

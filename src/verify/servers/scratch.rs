@@ -10,10 +10,9 @@ use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::time::Duration;
 
-use crate::support::files::lock_within;
-use crate::support::platform::files::{is_own, temporary};
-use crate::support::platform::process::{Signal, signal_group, start_time};
 use engine::base::Error;
+use support::process::{Signal, signal_group, start_time};
+use support::{is_own, lock_within, temporary};
 
 const PREFIX: &str = "slotscope-scratch-";
 const RANDOM_CHARS: usize = 10;
@@ -133,7 +132,7 @@ mod tests {
         assert!(live.path().exists() && users.exists() && !dead.exists());
         assert_eq!(orphan.wait().expect("it ends").signal(), Some(9));
         for child in [&mut of_live_run, &mut unrelated] {
-            crate::support::platform::process::signal(child.id(), Signal::TERM).expect("it runs");
+            support::process::signal(child.id(), Signal::TERM).expect("it runs");
             assert_eq!(child.wait().expect("it ends").signal(), Some(15));
         }
     }

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::process::Command;
 
 use engine::base::{Dur, SimTime};
+use learn::Branch;
 use serde_json::Value;
-use slotscope::internal::player::Branch;
 
 use super::scenarios::Subject;
 use crate::support::program::{optimised, output};

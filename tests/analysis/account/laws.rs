@@ -1,5 +1,6 @@
 //! What must be true of every account, at every moment of its run.
 
+use analysis::{Account, AccountReader};
 use engine::base::{Dur, Rng, SimTime};
 use engine::check::ledger::LossCourse;
 use engine::check::{self, Run, Script};
@@ -12,7 +13,6 @@ use engine::world::World;
 use engine::world::plan::Action;
 use engine::world::probe::stances::Role;
 use engine::world::readings::Period;
-use slotscope::internal::account::{Account, AccountReader};
 
 use super::scenarios::Subject;
 

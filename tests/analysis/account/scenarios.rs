@@ -4,11 +4,10 @@
 use std::path::Path;
 
 use engine::base::Rng;
-use slotscope::internal::scenario::library;
 use slotscope::scenario::{self, Scenario};
 
 use crate::support::random::{Case, Step};
-use crate::support::sweep;
+use sampling::sweep;
 
 const RANDOM_CASES: u64 = 300;
 const APPS: [&str; 5] = [

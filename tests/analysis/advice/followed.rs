@@ -294,8 +294,7 @@ fn judge(
     {
         return Ending::Untrue("it does not recover by itself".into());
     }
-    let state =
-        format!("{followed:?}, {:?}", slotscope::internal::explain::waits_for(&after.world));
+    let state = format!("{followed:?}, {:?}", analysis::waits_for(&after.world));
     if promise != Promise::Nothing && ends_outage && !after.is_writable() {
         return Ending::Untrue(format!("clients cannot write after the plan ({state})"));
     }

@@ -19,8 +19,8 @@ use super::shell::Shell;
 use super::truth::Truth;
 use crate::support::broken::setting;
 use crate::support::program::{output, program, single_spaced};
-use crate::support::sweep;
 use engine::base::Address;
+use sampling::sweep;
 
 const KEYS: usize = 30;
 /// How many servers, and how many sentinels, an operator can add.

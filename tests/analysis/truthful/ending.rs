@@ -16,8 +16,9 @@ use serde_json::Value;
 
 use super::{RANDOM_CASES, Subject, slotscope};
 use crate::analysis::advice::truth::Truth;
+use crate::support::no_mistakes;
 use crate::support::program::{optimised, output};
-use crate::support::{no_mistakes, sweep};
+use sampling::sweep;
 
 const MAX_LINES: usize = 30;
 const MAX_COLUMNS: usize = 80;

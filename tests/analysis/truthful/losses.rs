@@ -13,7 +13,8 @@ use serde_json::Value;
 
 use super::{RANDOM_CASES, Subject, slotscope};
 use crate::analysis::advice::truth::Truth;
-use crate::support::{no_mistakes, sweep};
+use crate::support::no_mistakes;
+use sampling::sweep;
 
 /// A write that a node has acknowledged.
 struct Ack {

@@ -15,22 +15,21 @@ use std::process::Command;
 
 use engine::base::{Dur, Lang, Rng};
 use engine::trace::Level;
+use learn::PageSession as Session;
 use rayon::prelude::*;
 use serde_json::{Value, json};
-use slotscope::internal::scenario::library;
-use slotscope::internal::web;
-use slotscope::internal::web::Session;
 use slotscope::scenario;
 use slotscope::scenario::Scenario;
 
 use crate::analysis::advice::truth::Truth;
 use crate::operate::ingest::broken::write_logs;
-use crate::support::files::files_ending;
+use crate::support::files::scenario_files;
+use crate::support::no_mistakes;
 use crate::support::program::{optimised, output};
 use crate::support::random::Case;
-use crate::support::{no_mistakes, sweep};
 use claims::Run;
 use outages::OutageJudge;
+use sampling::sweep;
 
 const RANDOM_CASES: u64 = 300;
 /// The words with which `ingest` points at lost data.
@@ -47,7 +46,7 @@ struct Subject {
 impl Subject {
     fn built_in() -> Vec<Subject> {
         let mut subjects = Vec::new();
-        for file in files_ending("scenarios", ".toml") {
+        for file in scenario_files() {
             let Some(path) = library::find(file.trim_start_matches("scenarios/")) else { continue };
             let name = library::inside(&path).to_string();
             let scenario = scenario::load(path.as_ref()).expect("a scenario");
@@ -136,7 +135,7 @@ impl Subject {
     }
 
     fn caption(&self, moment: Dur) -> String {
-        let source = web::source(&self.request).expect("a scenario");
+        let source = learn::source(&self.request).expect("a scenario");
         let mut session = Session::open(source, None, Lang::En).expect("a scenario");
         let mut ask = |request: Value| session.ask(&request).expect("a reply");
         while ask(json!({"do": "work", "events": 1000}))["formed"] != true {}

@@ -62,7 +62,7 @@ fn check_helps(command: &clap::Command, words: &[&str], lang: &str) {
 #[test]
 fn the_short_help_fits_one_screen_and_the_long_one_has_every_option() {
     for lang in ["en", "zh"] {
-        check_helps(&slotscope::internal::cli::command(), &[], lang);
+        check_helps(&slotscope::internal::command(), &[], lang);
     }
 }
 
@@ -79,7 +79,7 @@ fn examples(command: &clap::Command, words: &[&str]) -> Vec<Vec<String>> {
 
 #[test]
 fn each_help_page_has_two_or_three_examples() {
-    for page in examples(&slotscope::internal::cli::command(), &[]) {
+    for page in examples(&slotscope::internal::command(), &[]) {
         assert!((2..=3).contains(&page.len()), "{page:?}");
     }
 }
@@ -111,7 +111,7 @@ fn the_examples_of_the_help_work() {
         let inputs = String::from_iter(needed.map(|(_, line)| format!("```sh\n{line}\n```\n")));
         transcript::run(&(inputs + &markdown), Path::new(PROGRAM)).mistakes(&page[0])
     };
-    let pages = examples(&slotscope::internal::cli::command(), &[]);
+    let pages = examples(&slotscope::internal::command(), &[]);
     let mistakes: Vec<String> = pages.par_iter().flat_map(run).collect();
     no_mistakes("These examples fail:", &mistakes);
 }

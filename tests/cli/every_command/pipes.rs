@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use slotscope::internal::fidelity::Ports;
+use support::Ports;
 
 use super::WITH_CONF;
 use crate::support::hang;
@@ -161,7 +161,7 @@ fn a_pipe_gives_the_same_result_as_a_file() {
 #[test]
 fn every_command_has_a_sample_or_reads_no_scenario() {
     let mut commands = BTreeSet::new();
-    for command in slotscope::internal::cli::command().get_subcommands() {
+    for command in slotscope::internal::command().get_subcommands() {
         let name = command.get_name();
         commands.insert(name.to_string());
         commands.extend(command.get_subcommands().map(|sub| format!("{name} {}", sub.get_name())));

@@ -182,7 +182,7 @@ fn path_options(command: &clap::Command, path: &str, found: &mut BTreeSet<String
 #[test]
 fn every_option_with_a_path_is_an_input_or_a_tested_output() {
     let mut defined = BTreeSet::new();
-    path_options(&slotscope::internal::cli::command(), "", &mut defined);
+    path_options(&slotscope::internal::command(), "", &mut defined);
     let outputs = writers(&[DERIVED, DERIVED_FROM_SERVERS, USERS_WORK].concat());
     let inputs = INPUTS.split(',').map(str::trim);
     let listed = outputs.iter().map(|writer| writer.option).chain(inputs).map(String::from);

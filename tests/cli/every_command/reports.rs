@@ -4,11 +4,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use learn::width;
 use rayon::prelude::*;
-use slotscope::internal::tui::width;
 
 use crate::support::english::english_in;
-use crate::support::files::{files_ending, symlink};
+use crate::support::files::{scenario_files, symlink};
 use crate::support::program::{Output, PROGRAM, optimised, output};
 
 const COLUMNS: usize = 80;
@@ -99,7 +99,7 @@ fn optimised_every_scenario_passes_with_readable_reports() {
     let program = optimised();
     let folder = tempfile::tempdir().expect("a folder");
     let mut cases = Vec::new();
-    for path in files_ending("scenarios", ".toml") {
+    for path in scenario_files() {
         let name = path.trim_start_matches("scenarios/").trim_end_matches(".toml");
         // People read of these in the report of a comparison.
         if name.starts_with("aimed/") {
@@ -202,7 +202,7 @@ fn command_names(command: &clap::Command) -> Vec<String> {
 
 #[test]
 fn help_and_errors_of_the_command_line_fit_and_are_translated() {
-    let names = command_names(&slotscope::internal::cli::command());
+    let names = command_names(&slotscope::internal::command());
     let mut cases: Vec<(String, i32)> = names.iter().map(|n| (format!("{n} --help"), 0)).collect();
     cases.push(("--help".into(), 0));
     let wrong = [

@@ -240,7 +240,7 @@ fn no_command_prints_or_writes_a_secret() {
 #[test]
 fn the_stories_have_every_command_and_every_option_with_a_path() {
     let lines = Vec::from_iter(STORIES.iter().flat_map(|(_, lines)| *lines));
-    let program = slotscope::internal::cli::command();
+    let program = slotscope::internal::command();
     let mut open = Vec::from_iter(program.get_subcommands().map(|it| (String::new(), it)));
     while let Some((parent, command)) = open.pop() {
         let name = format!("{parent}{}", command.get_name());

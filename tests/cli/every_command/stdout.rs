@@ -7,12 +7,12 @@ use std::io::Read as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use slotscope::internal::files::printable;
 use slotscope::scenario;
+use support::printable;
 
 use super::{SMALL, THREE, scenario as file};
 use crate::support::program::program;
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Placeholder for the path of a small scenario.
 const PLAN: &str = "PLAN";

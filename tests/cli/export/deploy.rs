@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use engine::resp::quote;
-use slotscope::internal::fidelity::Ports;
+use support::Ports;
 
 use crate::support::hang::eventually;
 use crate::support::program::{output, program};

@@ -10,8 +10,8 @@ use engine::params::{parse_conf, parse_sentinel_conf};
 use engine::redis_output::{MAX_TEXT_BYTES, MAX_TEXT_LINES};
 
 use crate::support::program::{Output, in_inputs, output, program};
-use crate::support::sweep;
 use crate::support::transcript::transcripts;
+use sampling::sweep;
 
 transcripts![
     conf_files,

@@ -6,10 +6,10 @@ use engine::base::{Dur, SimTime};
 use engine::redis::server::Server;
 use engine::trace::Level;
 use engine::world::World;
-use slotscope::internal::hunt::Hunt;
 use slotscope::scenario::{self, Scenario};
+use verify::Hunt;
 
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Returns every scenario that describes a single run.
 fn scenarios() -> Vec<Scenario> {

@@ -9,13 +9,13 @@ use engine::world::World;
 use engine::world::host::Program;
 use engine::world::plan::Plan;
 use rayon::prelude::*;
-use slotscope::internal::hunt::Hunt;
 use slotscope::scenario::{self, Scenario};
+use verify::Hunt;
 
 use super::levels::assert_same_data;
 use super::settled::parse_cluster;
 use super::{files, load};
-use crate::support::sweep;
+use sampling::sweep;
 
 /// The scenarios that random faults are added to.
 const BASES: [&str; 2] = ["two-replicas", "chapter-sentinel"];

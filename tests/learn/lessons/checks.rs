@@ -4,11 +4,10 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 
 use rayon::prelude::*;
-use slotscope::internal::scenario::library;
 
 use super::{SMALL, changed};
 use crate::support::program::{Output, output, program};
-use crate::support::sweep;
+use sampling::sweep;
 
 fn lessons(args: &[&str]) -> Output {
     output(program(["--lang", "en", "lessons"]).args(args))

@@ -2,9 +2,7 @@
 
 use std::path::Path;
 
-use slotscope::internal::lesson::SPEEDS;
-use slotscope::internal::tui::MainFigure;
-use slotscope::scenario::{self, Scenario};
+use scenario::{MainFigure, SPEEDS, Scenario};
 
 use super::{SMALL, changed, lesson_of};
 

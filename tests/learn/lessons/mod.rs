@@ -9,16 +9,12 @@ use engine::base::Dur;
 use engine::trace::{Fact, Level, sentinel::Kind};
 use engine::world::World;
 use rayon::prelude::*;
-use slotscope::internal::lesson::Answer;
-use slotscope::internal::lesson::Lesson;
-use slotscope::internal::lesson::Truth;
-use slotscope::internal::scenario::library;
-use slotscope::scenario::Scenario;
 use slotscope::slot::{SLOTS, crc16, key_slot};
 
 use crate::support::program::{output, program};
-use crate::support::sweep;
 use crate::support::transcript::transcripts;
+use sampling::sweep;
+use scenario::{Answer, Lesson, Scenario, Truth};
 
 transcripts![learn, list, replay];
 
@@ -54,7 +50,7 @@ pub fn answered_lessons() -> &'static [AnsweredLesson] {
 }
 
 pub fn lessons() -> Vec<(String, Scenario)> {
-    let found = library::lessons();
+    let found = scenario::built_in_lessons();
     let files = library::paths().filter(|path| path.starts_with("@/lessons/")).count();
     assert_eq!(found.len(), files, "every file of lessons loads");
     assert!(files > 20, "{files}");

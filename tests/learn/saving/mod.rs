@@ -8,14 +8,13 @@ use std::sync::Arc;
 
 use engine::base::{Dur, Rng};
 use engine::trace::Level;
+use learn::AnyScreen;
 use ratatui::crossterm::event::KeyModifiers;
 use serde_json::json;
-use slotscope::internal::scenario::library;
-use slotscope::internal::tui::AnyScreen;
 use slotscope::scenario::{Scenario, load};
 
 use self::players::{FrontEnd, Page, Player, Terminal, source};
-use crate::support::sweep;
+use sampling::sweep;
 
 const PASSWORD: &str = "hunter2";
 const OWN_COMMENT: &str = "# mine";
@@ -284,7 +283,7 @@ fn a_built_in_scenario_gives_the_same_run() {
 #[ignore = "slow: .ci/run long"]
 fn an_exercise_gives_the_same_run() {
     let mut tally = Tally::default();
-    for (path, scenario) in sweep::every(5, library::lessons()) {
+    for (path, scenario) in sweep::every(5, scenario::built_in_lessons()) {
         for front_end in FrontEnd::ALL {
             let dir = tempfile::tempdir().expect("a folder");
             let file = dir.path().join("saved.toml");
@@ -306,7 +305,7 @@ fn an_exercise_gives_the_same_run() {
 #[ignore = "slow: .ci/run long"]
 fn a_lesson_its_dial_and_its_scripts_give_the_same_runs() {
     let mut tally = Tally::default();
-    for (path, scenario) in sweep::every(11, library::lessons()) {
+    for (path, scenario) in sweep::every(11, scenario::built_in_lessons()) {
         let dir = tempfile::tempdir().expect("a folder");
         let mut page = Page::open(source(path.as_ref(), &[]), None);
         let mut runs = BTreeSet::new();

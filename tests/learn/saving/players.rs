@@ -4,12 +4,10 @@ use std::path::Path;
 
 use engine::base::{Dur, Lang};
 use engine::world::time_travel::Timeline;
+use learn::{AnyScreen, Library, Msg, PageSession as Session, update};
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use scenario::{Directives, Source, parse, vary};
 use serde_json::{Value, json};
-use slotscope::internal::scenario::{Directives, vary};
-use slotscope::internal::tui::{AnyScreen, Library, Msg, update};
-use slotscope::internal::web::{self, Session};
-use slotscope::scenario::{Source, parse};
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
@@ -37,7 +35,7 @@ pub trait Player {
 /// Reads a scenario, and applies settings as `--set` does.
 pub fn source(file: &Path, settings: &[&str]) -> Source {
     let own = slotscope::scenario::source(file).unwrap_or_else(|why| panic!("{why}"));
-    let mut source = web::source(&json!({"text": own.text, "set": settings})).expect("settings");
+    let mut source = learn::source(&json!({"text": own.text, "set": settings})).expect("settings");
     source.dir = own.dir;
     source
 }

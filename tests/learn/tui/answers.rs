@@ -3,12 +3,12 @@
 
 use engine::base::{Dur, Lang};
 use engine::world::plan::Step;
+use scenario::{Assignment, all_met, code_parts};
 use serde::Deserialize;
-use slotscope::internal::lesson::{Assignment, all_met, code_parts};
 
 use super::exercises::{EXAM, Learner, assert_none_wrong, exercises};
 use crate::support::files::read;
-use crate::support::sweep;
+use sampling::sweep;
 
 const TIMES: u64 = 10;
 

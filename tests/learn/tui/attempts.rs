@@ -4,12 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use engine::base::{Dur, Lang};
+use learn::progress::{Keeper, Mark, Progress};
+use learn::{AnyScreen, LessonPlayer, Library, Msg, Stage};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
-use slotscope::internal::tui::{
-    AnyScreen, Keeper, LessonPlayer, Library, Mark, Msg, Progress, Stage, line,
-};
+use scenario::steps::line;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::rows;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use engine::base::Dur;
 use engine::trace::{Fact, Level};
-use slotscope::internal::tui::{Msg, press, update};
+use learn::{Msg, press, update};
 use slotscope::scenario::{self, Scenario};
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};

@@ -3,18 +3,16 @@
 use std::path::Path;
 
 use engine::base::{Dur, Lang};
+use learn::{LessonPlayer, Msg, Stage, solution_lines};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use rayon::prelude::*;
-use slotscope::internal::lesson::{Assignment, Text, code_parts};
-use slotscope::internal::player::solution_lines;
-use slotscope::internal::scenario::library;
-use slotscope::internal::tui::{LessonPlayer, Msg, Stage};
+use scenario::{Assignment, Text, code_parts};
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::rows;
-use crate::support::sweep;
+use sampling::sweep;
 
 pub const EXAM: usize = 23;
 const EXAM_SEEDS: [u64; 10] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 7490];

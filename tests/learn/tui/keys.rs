@@ -4,8 +4,9 @@ use engine::base::{Dur, SimTime};
 use engine::trace::{HostId, Level};
 use engine::world::World;
 use engine::world::probe::view::Process;
+use learn::{Msg, press, update};
 use ratatui::crossterm::event::{Event as TermEvent, KeyCode};
-use slotscope::internal::tui::{MainFigure, Msg, press, update};
+use scenario::MainFigure;
 use slotscope::tui::Model;
 
 use super::{

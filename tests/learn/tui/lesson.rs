@@ -5,17 +5,15 @@ use std::path::Path;
 
 use engine::base::Dur;
 use engine::base::Lang;
+use learn::progress::{Keeper, Mark, Progress};
+use learn::{AnyScreen, LessonPlayer, Library, Msg, Stage};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::KeyCode::{Backspace, Down, Enter, Esc, Left, Right, Tab};
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use slotscope::internal::tui::AnyScreen;
-use slotscope::internal::tui::Library;
-use slotscope::internal::tui::Msg;
-use slotscope::internal::tui::{Keeper, MainFigure, Mark, Progress};
-use slotscope::internal::tui::{LessonPlayer, Stage};
+use scenario::MainFigure;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::rows;

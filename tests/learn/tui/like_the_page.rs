@@ -1,8 +1,8 @@
 //! The terminal and the page take the same lines.
 
 use engine::base::Lang;
+use learn::{PageSession as Session, source};
 use serde_json::{Value, json};
-use slotscope::internal::web::{Session, source};
 use slotscope::tui::Model;
 
 use super::{console_lines, go, line, play};

@@ -34,13 +34,13 @@ mod vocabulary;
 use std::path::Path;
 
 use engine::base::Dur;
+use learn::{Msg, press, update, view};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use slotscope::internal::tui::{Msg, press, update, view};
 use slotscope::scenario::{self, Scenario};
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};

@@ -2,13 +2,14 @@
 //! `tests/learn/page/monkey.mjs`.
 
 use engine::base::{Dur, Rng};
+use learn::{Msg, Stage};
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use slotscope::internal::tui::{Msg, Stage, line};
+use scenario::steps::line;
 
 use super::lesson::Learner;
-use crate::support::sweep;
+use sampling::sweep;
 
 const MAX_GESTURES: usize = 200;
 /// The times before each input of a gesture, in milliseconds.

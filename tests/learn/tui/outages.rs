@@ -12,7 +12,7 @@ use slotscope::tui::Model;
 use super::stage::{built_in, resize};
 use super::{go, line, screen};
 use crate::support::program::{output, program};
-use crate::support::sweep;
+use sampling::sweep;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/outage");
 /// Captions that say that writes are served.

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use engine::base::Dur;
-use slotscope::internal::tui::{Recording, record};
+use learn::{Recording, record};
 use slotscope::scenario::load;
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};

@@ -3,11 +3,11 @@
 #![allow(clippy::disallowed_types)] // the seconds of a reader have decimals
 
 use engine::base::Lang;
+use learn::width;
 use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::tui::width;
 
 use super::session::Visitor;
-use crate::support::sweep;
+use sampling::sweep;
 
 const FRAME_SECONDS: f64 = 0.1;
 

@@ -5,13 +5,13 @@
 use std::path::Path;
 
 use engine::base::Dur;
-use slotscope::internal::lab::measure;
+use lab::measure;
 use slotscope::scenario;
 
 use super::stage::{built_in, resize};
 use super::{go, screen};
 use crate::support::program::slotscope;
-use crate::support::sweep;
+use sampling::sweep;
 
 /// The names of one phase.
 struct Names {

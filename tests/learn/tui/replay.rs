@@ -1,9 +1,9 @@
 //! A scenario that is replayed: its header, its run bar, Enter, its narration and its questions.
 
 use engine::base::{Dur, Lang};
+use learn::{Msg, update};
 use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::scenario::{Directives, vary};
-use slotscope::internal::tui::{Msg, update};
+use scenario::{Directives, vary};
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 

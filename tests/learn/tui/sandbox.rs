@@ -7,8 +7,8 @@ use engine::base::Lang;
 use engine::base::{Dur, SimTime};
 use engine::trace::{Fact, HostId, Level};
 use engine::world::probe::view::{Process, Role};
+use learn::{Msg, update};
 use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::tui::{Msg, update};
 use slotscope::scenario::load;
 use slotscope::tui::Model;
 

@@ -1,9 +1,9 @@
 //! Screenshots, and the help.
 
 use engine::base::Lang;
+use learn::{KEYMAP, Palette};
 use ratatui::crossterm::event::KeyCode;
 use ratatui::style::Color;
-use slotscope::internal::tui::{KEYMAP, Palette};
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
@@ -11,7 +11,7 @@ use super::session::Visitor;
 use super::stage::resize;
 use super::styles::picture;
 use super::{CHAPTER, assert_drawn, draw, go, key, play, screen, settle, type_keys};
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Returns the player just after a failover.
 fn after_failover(size: (u16, u16), depth: Depth) -> Model {

@@ -4,17 +4,15 @@
 
 use engine::base::Dur;
 use engine::base::Lang;
+use learn::progress::{Mark, keep};
+use learn::{Library, Msg, Session};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
-use slotscope::internal::tui::Library;
-use slotscope::internal::tui::Msg;
-use slotscope::internal::tui::Session;
-use slotscope::internal::tui::{Mark, keep};
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::{assert_drawn, rows};
-use crate::support::sweep;
+use sampling::sweep;
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 60)];
 

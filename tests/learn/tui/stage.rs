@@ -4,18 +4,16 @@ use std::path::Path;
 
 use engine::base::Dur;
 use engine::base::Lang;
+use learn::{Msg, update};
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use rayon::prelude::*;
-use slotscope::internal::scenario::library;
-use slotscope::internal::tui::{Msg, update};
-use slotscope::scenario;
-use slotscope::scenario::Scenario;
+use scenario::Scenario;
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::session::Visitor;
 use super::{click, draw, go, key, line, rows, screen, settle, type_keys};
-use crate::support::sweep;
+use sampling::sweep;
 
 const SMALL: (u16, u16) = (80, 24);
 const LARGE: (u16, u16) = (120, 36);
@@ -87,7 +85,7 @@ fn number_before(model: &Model, text: &str) -> u64 {
 #[test]
 fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
     let is_shown = |name: &str| name.contains("incidents/") || name.contains("sandbox");
-    let mut scenarios = library::scenarios();
+    let mut scenarios = scenario::built_in_scenarios();
     scenarios.retain(|(name, s)| is_shown(name) && s.plan.nodes.len() <= 20);
     assert!(scenarios.len() > 10, "{}", scenarios.len());
     sweep::every(5, scenarios).par_iter().for_each(|(name, s)| {

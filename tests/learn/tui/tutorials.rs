@@ -1,8 +1,8 @@
 //! Lines as tutorials print them: with prompts, comments, pipes and the options of redis-cli.
 
 use engine::base::{Dur, Lang};
+use learn::{PageSession as Session, source};
 use serde_json::json;
-use slotscope::internal::web::{Session, source};
 use slotscope::tui::Model;
 
 use super::session::Visitor;

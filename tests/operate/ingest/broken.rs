@@ -16,8 +16,8 @@ use engine::world::World;
 use engine::world::plan::{Action, Step};
 use serde::Deserialize;
 use serde_json::Value;
-use slotscope::internal::hunt::{Hunt, WINDOW};
 use slotscope::scenario::{self, Scenario};
+use verify::{Hunt, WINDOW};
 
 use crate::support::broken::{self, setting};
 use crate::support::program::{optimised, output};

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use slotscope::internal::ingest::Log;
+use operate::Log;
 
 use crate::support::program::{in_inputs, output, program};
 

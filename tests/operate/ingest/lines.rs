@@ -1,7 +1,7 @@
 //! What log lines of newer servers mean. Ids are written as `{a}`, which is the node n1, and so on.
 
 use engine::trace::text::headline;
-use slotscope::internal::ingest::{Known, Log, ingest};
+use operate::{Known, Log, ingest};
 
 use super::with_ids;
 

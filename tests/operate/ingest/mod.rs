@@ -12,11 +12,11 @@ use std::path::{Path, PathBuf};
 use engine::trace::log::Date;
 use engine::trace::ndjson;
 use engine::trace::read::clock;
-use serde_json::Value;
-use slotscope::explain::failovers;
-use slotscope::internal::ingest::{
+use operate::{
     ALWAYS, Blow, Fault, Ingested, Known, Log, LogFile, MAX_EVENTS, ingest, measured, merge,
 };
+use serde_json::Value;
+use slotscope::explain::failovers;
 
 use crate::support::memory;
 use crate::support::program::program;

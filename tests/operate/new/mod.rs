@@ -18,8 +18,8 @@ use slotscope::explain;
 use slotscope::scenario::{self, Scenario};
 
 use crate::support::program::{Output, output, program};
-use crate::support::sweep;
 use crate::support::transcript::transcripts;
+use sampling::sweep;
 
 transcripts![
     incomplete,

@@ -3,8 +3,7 @@
 use std::path::Path;
 
 use engine::base::Rng;
-use slotscope::internal::scenario::{Directives, vary};
-use slotscope::scenario::{self, Scenario};
+use scenario::{Directives, Scenario, vary};
 
 use super::run_with;
 

@@ -20,7 +20,7 @@ use std::process::{Child, Stdio};
 
 use redis::cluster::ClusterClient;
 use redis::{Client, Connection, RedisResult, Value};
-use slotscope::internal::fidelity::Ports;
+use support::Ports;
 
 use crate::support::hang;
 use crate::support::program::{output, program, signal};

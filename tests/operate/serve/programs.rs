@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use redis::{Client, Connection, RedisResult};
-use slotscope::internal::fidelity::Ports;
+use support::Ports;
 
 use crate::support::hang::{self, poll_until};
 use crate::support::program::{signal, slotscope};

@@ -1,6 +1,6 @@
 //! `what-if` with replies of healthy deployments that have lost a part.
 
-use slotscope::internal::what_if::Layout;
+use operate::Layout;
 
 use super::NODES;
 

@@ -11,9 +11,10 @@ use rayon::prelude::*;
 
 use crate::repository::tidy::book_pages;
 use crate::support::files::{read, root};
+use crate::support::no_mistakes;
 use crate::support::program::optimised;
 use crate::support::transcript::{is_blessing, located, page::Page, run};
-use crate::support::{no_mistakes, sweep};
+use sampling::sweep;
 
 /// The pages whose experiments take more than 20 s without optimisation.
 const SLOW_PAGES: [&str; 4] =

@@ -68,7 +68,7 @@ pub fn invalid_commands(page: &Page) -> Vec<(usize, String)> {
     let commands = page.blocks.iter().flat_map(|block| &block.commands);
     let in_blocks = commands.map(|command| (command.line, &command.text));
     let in_text = page.spans.iter().map(|(line, text)| (*line, text));
-    let mut program = slotscope::internal::cli::command();
+    let mut program = slotscope::internal::command();
     let mut mistakes = Vec::new();
     for (line, text) in in_blocks.chain(in_text) {
         for call in calls(text, "slotscope") {

@@ -1,7 +1,7 @@
 //! The page on faults and invariants.
 
 use engine::check::invariant::{INVARIANTS, Invariant};
-use slotscope::internal::hunt::{FAULTS, Fault};
+use verify::{FAULTS, Fault};
 
 pub fn reference_markdown() -> String {
     let mut out = String::from(

@@ -1,7 +1,7 @@
 //! The page on the player's keys.
 
 use engine::base::Lang;
-use slotscope::internal::tui::{Group, KEYMAP};
+use learn::{Group, KEYMAP};
 
 pub fn reference_markdown() -> String {
     let mut out = String::from(

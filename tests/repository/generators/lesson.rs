@@ -3,12 +3,10 @@
 use std::fmt::Write as _;
 
 use engine::base::{Dur, Lang, Localized, localized, tr};
-use slotscope::internal::lesson::{
-    Answer, BUG, Bug, CORE_SIGN, DIAL, Dial, Exercise, Lesson, NOTES, Prediction, Term, Text,
-    Truth, all_met, is_core, next_core, section_of, with_section,
+use scenario::{
+    Answer, BUG, Bug, CORE_SIGN, DIAL, Dial, Exercise, Lesson, NOTES, Prediction, Scenario, Term,
+    Text, Truth, all_met, is_core, next_core, section_of, with_section,
 };
-use slotscope::internal::scenario::library;
-use slotscope::scenario::Scenario;
 
 use super::markdown::{add_collapsed, block_quote, code_block, escape, table_row};
 

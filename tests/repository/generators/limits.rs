@@ -8,7 +8,7 @@ use engine::check::recovery;
 use engine::resp::RequestLimits;
 use engine::world::time_travel;
 use engine::{params, redis_output};
-use slotscope::internal::limits::{self, size};
+use support::size;
 
 const DAY: Dur = Dur::secs(86_400);
 
@@ -51,10 +51,10 @@ pub fn reference_markdown() -> String {
 
 fn input_limits() -> Vec<Limit> {
     vec![
-        Limit::new("scenario file", size(limits::MAX_SCENARIO_BYTES)),
-        Limit::new("nodes of a scenario", grouped(limits::MAX_NODES)),
-        Limit::new("clients of a scenario", grouped(limits::MAX_CLIENTS)),
-        Limit::new("workers of all these clients", grouped(limits::MAX_WORKERS)),
+        Limit::new("scenario file", size(scenario::MAX_BYTES)),
+        Limit::new("nodes of a scenario", grouped(scenario::MAX_NODES)),
+        Limit::new("clients of a scenario", grouped(scenario::MAX_CLIENTS)),
+        Limit::new("workers of all these clients", grouped(scenario::MAX_WORKERS)),
         Limit::new(
             "data that a scenario writes, estimated from its clients and DEBUG POPULATE",
             size(MAX_DATA_BYTES),
@@ -64,18 +64,21 @@ fn input_limits() -> Vec<Limit> {
             size(MAX_DATA_BYTES),
         )
         .with_effect("the command stops with an error"),
-        Limit::new("a time in a scenario, such as `end`", format!("{} days", limits::MAX_DAYS)),
+        Limit::new("a time in a scenario, such as `end`", format!("{} days", scenario::MAX_DAYS)),
         Limit::new(
             "run without `end`, with all repeats and the timeouts and synchronisations that it may wait for",
             format!("{} days", recovery::MAX_RUN_DAYS),
         ),
-        Limit::new("declared `size` of one server's data", size(limits::MAX_DECLARED_BYTES)),
+        Limit::new("declared `size` of one server's data", size(scenario::MAX_DECLARED_BYTES)),
         Limit::new(
             "bytes that one write of a `throughput` stands for",
-            size(limits::MAX_DECLARED_WRITE),
+            size(scenario::MAX_DECLARED_WRITE),
         ),
-        Limit::new("steps of a scenario", grouped(limits::MAX_STEPS)),
-        Limit::new("faults of all steps with roles, `for` or `times`", grouped(limits::MAX_STEPS)),
+        Limit::new("steps of a scenario", grouped(scenario::MAX_STEPS)),
+        Limit::new(
+            "faults of all steps with roles, `for` or `times`",
+            grouped(scenario::MAX_STEPS),
+        ),
         Limit::new("redis.conf, sentinel.conf", size(params::MAX_CONF_BYTES as u64)),
         Limit::new(
             "CLUSTER NODES, INFO and other texts of Redis",
@@ -84,41 +87,44 @@ fn input_limits() -> Vec<Limit> {
         Limit::new("lines of such a text", grouped(redis_output::MAX_TEXT_LINES)),
         Limit::new(
             "nodes of a cluster for double failures in `what-if`",
-            grouped(limits::MOST_NODES),
+            grouped(operate::MOST_NODES),
         )
         .with_effect("only single failures are tried"),
-        Limit::new("processes for a forecast or a plan of `what-if`", grouped(limits::MAX_REBUILT))
-            .with_effect("only the facts are printed"),
-        Limit::new("compose file for `new --from`", size(limits::MAX_COMPOSE_BYTES)),
-        Limit::new("a file that it refers to", size(limits::MAX_COMPOSE_BYTES))
+        Limit::new(
+            "processes for a forecast or a plan of `what-if`",
+            grouped(operate::trouble::MAX_REBUILT),
+        )
+        .with_effect("only the facts are printed"),
+        Limit::new("compose file for `new --from`", size(operate::compose::MAX_BYTES)),
+        Limit::new("a file that it refers to", size(operate::compose::MAX_BYTES))
             .with_effect("counts as not found"),
-        Limit::new("nesting of its YAML", format!("{} levels", limits::MAX_DEPTH)),
+        Limit::new("nesting of its YAML", format!("{} levels", operate::compose::MAX_DEPTH)),
         Limit::new(
             "text that its aliases, variables and scripts expand to",
-            size(limits::MAX_EXPANDED_BYTES),
+            size(operate::compose::MAX_EXPANDED_BYTES),
         ),
-        Limit::new("a key in a list of keys", size(limits::MAX_KEY_BYTES as u64))
+        Limit::new("a key in a list of keys", size(keys::MAX_KEY_BYTES as u64))
             .with_effect("rejected, as in Redis"),
-        Limit::new("keys for `bench`", size(limits::MAX_TIMED_BYTES as u64)),
-        Limit::new("file with replies to CLUSTER SLOT-STATS", size(limits::MAX_REPLY_BYTES)),
-        Limit::new("a group of keys for `slot --groups`", size(limits::MAX_GROUP_BYTES as u64)),
-        Limit::new("a row of a table of keys or hosts", size(limits::MAX_ROW_BYTES as u64)),
-        Limit::new("cells of such a row", grouped(limits::MAX_CELLS)),
-        Limit::new("requests of a recorded session", size(limits::MAX_SESSION_BYTES)),
-        Limit::new("recording for `verify --compare`", size(limits::MAX_RECORDING_BYTES)),
-        Limit::new("log for `ingest`", size(limits::MAX_LOG_BYTES)),
-        Limit::new("line of a log", size(limits::MAX_LOG_LINE as u64))
+        Limit::new("keys for `bench`", size(slotscope::internal::MAX_TIMED_BYTES as u64)),
+        Limit::new("file with replies to CLUSTER SLOT-STATS", size(keys::MAX_REPLY_BYTES)),
+        Limit::new("a group of keys for `slot --groups`", size(keys::MAX_GROUP_BYTES as u64)),
+        Limit::new("a row of a table of keys or hosts", size(support::table::MAX_ROW_BYTES as u64)),
+        Limit::new("cells of such a row", grouped(support::table::MAX_CELLS)),
+        Limit::new("requests of a recorded session", size(scenario::MAX_SESSION_BYTES)),
+        Limit::new("recording for `verify --compare`", size(verify::MAX_BYTES)),
+        Limit::new("log for `ingest`", size(operate::MAX_LOG_BYTES)),
+        Limit::new("line of a log", size(operate::MAX_LOG_LINE as u64))
             .with_effect("skipped; a file that begins with such a line is rejected"),
-        Limit::new("log with the newest line first", size(limits::MAX_TURNED_BYTES as u64))
+        Limit::new("log with the newest line first", size(operate::MAX_TURNED_BYTES as u64))
             .with_effect("rejected; reverse it with `tac`"),
-        Limit::new("restarts, syncs or lost connections in one log", grouped(limits::MAX_RECORDS))
+        Limit::new("restarts, syncs or lost connections in one log", grouped(operate::MAX_RECORDS))
             .with_effect("later ones are only in the timeline"),
-        Limit::new("events in the logs of one `ingest`", grouped(limits::MAX_EVENTS))
+        Limit::new("events in the logs of one `ingest`", grouped(operate::MAX_EVENTS))
             .with_effect("rejected; select a time with `--from` and `--to`"),
-        Limit::new("request to `play --browser`", size(limits::MAX_BODY_BYTES)),
-        Limit::new("headers of such a request", size(limits::MAX_HEAD_BYTES)),
-        Limit::new("runs of `play --browser`, one or two for each tab", grouped(limits::MAX_RUNS)),
-        Limit::new("connections to it", grouped(limits::MAX_BROWSER_CONNECTIONS))
+        Limit::new("request to `play --browser`", size(learn::MAX_BODY_BYTES)),
+        Limit::new("headers of such a request", size(learn::MAX_HEAD_BYTES)),
+        Limit::new("runs of `play --browser`, one or two for each tab", grouped(learn::MAX_RUNS)),
+        Limit::new("connections to it", grouped(learn::MAX_CONNECTIONS))
             .with_effect("the connection is closed"),
     ]
 }
@@ -127,14 +133,14 @@ fn output_limits() -> Vec<Limit> {
     vec![
         Limit::new(
             "run for `export --html`, `--svg` and `--cast`",
-            format!("{} days", limits::MAX_TIME.0 / DAY.0),
+            format!("{} days", slotscope::internal::MAX_TIME.0 / DAY.0),
         ),
-        Limit::new("client commands in such a run", grouped(limits::MAX_COMMANDS)),
-        Limit::new("page of `export --html`", size(limits::MAX_PAGE as u64))
+        Limit::new("client commands in such a run", grouped(slotscope::internal::MAX_COMMANDS)),
+        Limit::new("page of `export --html`", size(learn::page::MAX_PAGE as u64))
             .with_effect("not written"),
         Limit::new(
             "recording of `export --cast`",
-            format!("{} frames", grouped(limits::MAX_FRAMES)),
+            format!("{} frames", grouped(learn::MAX_FRAMES)),
         ),
         Limit::new(
             "events of a run that the player lists one by one",
@@ -143,19 +149,19 @@ fn output_limits() -> Vec<Limit> {
         .with_effect("later events of level debug, such as each write, are left out"),
         Limit::new(
             "deployment in which the player marks protected masters, and reviews a run",
-            format!("{} nodes", limits::MAX_RERUN_NODES),
+            format!("{} nodes", learn::MAX_RERUN_NODES),
         )
         .with_effect("no marks, and no review"),
         Limit::new(
             "deployment in which `export --html` marks protected masters throughout",
-            format!("{} nodes", limits::MAX_NODES_WITH_MARKS),
+            format!("{} nodes", learn::MAX_NODES_WITH_MARKS),
         )
         .with_effect("marks only at the end of the recording"),
-        Limit::new("connections to a served deployment", grouped(limits::MAX_SERVE_CONNECTIONS)),
+        Limit::new("connections to a served deployment", grouped(operate::MAX_CONNECTIONS)),
         Limit::new(
             "replies that a client of `serve` has not read, unless `client-output-buffer-limit` \
              sets a hard limit",
-            size(limits::MAX_UNSENT),
+            size(operate::MAX_UNSENT),
         )
         .with_effect("the connection is closed"),
         Limit::new(
@@ -163,9 +169,9 @@ fn output_limits() -> Vec<Limit> {
             size(RequestLimits::default().max_buffer as u64),
         )
         .with_effect("the connection is closed"),
-        Limit::new("requests that `serve` keeps for `save`", size(limits::MAX_RECORD))
+        Limit::new("requests that `serve` keeps for `save`", size(operate::MAX_RECORD))
             .with_effect("the session can no longer be saved"),
-        Limit::new("points of the sweeps of `lab`", grouped(limits::MAX_POINTS)),
+        Limit::new("points of the sweeps of `lab`", grouped(lab::MAX_POINTS)),
         Limit::new(
             "wait for recovery in a trial of `lab` without `end`",
             format!(
@@ -175,6 +181,6 @@ fn output_limits() -> Vec<Limit> {
             ),
         )
         .with_effect("the trial [counts as not recovered](../lab.md#trials-that-do-not-recover)"),
-        Limit::new("processes of `verify`", grouped(limits::MAX_PROCESSES)),
+        Limit::new("processes of `verify`", grouped(verify::MAX_PROCESSES)),
     ]
 }

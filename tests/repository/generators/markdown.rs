@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use slotscope::internal::lesson::{TextPart, code_parts};
+use scenario::{TextPart, code_parts};
 
 pub(super) fn code_block(language: &str, code: &str) -> String {
     format!("```{language}\n{code}\n```\n\n")

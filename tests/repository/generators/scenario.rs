@@ -3,7 +3,7 @@
 use engine::check::{Cause, happening::HAPPENINGS, invariant::INVARIANTS};
 use engine::redis::tools::clients::{LibraryRules, sentinel::Preset};
 use engine::world::net::NetModel;
-use slotscope::internal::scenario::{FORMS, LessonTable, TABLES, Table};
+use scenario::{FORMS, LessonTable, TABLES, Table};
 
 /// A reference page, with its tables.
 struct ManualPage {

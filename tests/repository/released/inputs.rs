@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use learn::progress::Progress;
 use serde_json::Value;
-use slotscope::internal::tui::Progress;
 use slotscope::scenario;
 
 use super::lists::{self, files, released_names};
 use super::{versions, versions_with};
 use crate::support::program::{output, program};
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Returns the version and the main settings of each node in a scenario.
 fn deployment(file: &Path) -> Vec<String> {

@@ -7,7 +7,7 @@ use super::fields::{self, Fields};
 use super::lists::{fields_of, files, missing, read};
 use super::{latest_version, versions};
 use crate::repository::generators;
-use crate::support::sweep;
+use sampling::sweep;
 
 /// Compares the lists of all versions with the current names.
 fn assert_released(list: &str, now: &BTreeSet<String>) {
@@ -110,7 +110,7 @@ fn options(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
 
 #[test]
 fn released_commands_and_options_still_exist() {
-    let mut program = slotscope::internal::cli::command().disable_help_subcommand(true);
+    let mut program = slotscope::internal::command().disable_help_subcommand(true);
     program.build();
     let mut now = BTreeSet::new();
     options(&program, "", &mut now);

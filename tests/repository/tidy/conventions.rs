@@ -5,6 +5,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{files_ending, no_mistakes, read, root, rust_files};
+use crate::support::files::scenario_files;
 use crate::support::program::output;
 
 #[test]
@@ -114,7 +115,7 @@ fn expects(value: &toml::Value) -> bool {
 #[test]
 fn scenarios_have_titles_and_expectations() {
     let mut mistakes = Vec::new();
-    for path in files_ending("scenarios", ".toml") {
+    for path in scenario_files() {
         mistakes.extend(scenario_mistakes(&path, &read(&path)));
     }
     no_mistakes("Scenarios:", &mistakes);

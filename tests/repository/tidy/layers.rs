@@ -1,4 +1,4 @@
-//! Which module may import which. The order is that of the table in the map of the code.
+//! Which module of a crate may import which. The order is that of the table in the map of the code.
 
 use std::collections::BTreeSet;
 
@@ -7,28 +7,20 @@ use proc_macro2::{TokenStream, TokenTree};
 use super::{files_ending, no_mistakes, read, root};
 
 const MAP: &str = "book/src/internals/map.md";
-/// The folders that never import each other.
-const PURPOSES: [&str; 4] = ["learn", "lab", "keys", "operate"];
-/// The purposes that `verify` has no business with.
-const UNKNOWN_TO_VERIFY: [&str; 2] = ["learn", "keys"];
-/// The modules that the tests of every folder may use.
-const TEST_HELPERS: [&str; 2] = ["fuzz", "sweep"];
-/// Rust exports a macro at the root of its crate.
-const ROOT_MACRO: &str = "id_type";
-/// The roots of the crates, and the crates that can import nothing.
-const OTHERS: [&str; 9] = [
-    "src/build.rs",
-    "src/engine/build.rs",
-    "src/engine/lib.rs",
+/// Rust exports a macro at the root of its crate, and some roots import the crate of hash slots.
+const AT_THE_ROOT: [&str; 2] = ["id_type", "slot"];
+/// The roots of the crates, their build scripts, and the crates without an order.
+const OTHERS: [&str; 7] = [
+    "/build.rs",
+    "/lib.rs",
     "src/engine/real_server/library/",
     "src/internal.rs",
-    "src/lib.rs",
     "src/main.rs",
     "src/packages/",
     "src/slot/",
 ];
 
-/// The names that lead from the root of a crate to a module or an item.
+/// The names that lead from `src` to a module or an item.
 type Names = Vec<String>;
 
 /// Returns the first column of the map's table of modules, such as `learn/tui`.
@@ -39,10 +31,10 @@ fn table() -> Vec<String> {
     rows.map(|(module, _)| module.to_string()).collect()
 }
 
-/// Returns the module of a file or folder. The engine's modules are at the root of its crate.
+/// Returns the module of a file or folder.
 fn module_of(path: &str) -> Names {
-    let path = path.trim_start_matches("src/").trim_start_matches("engine/");
-    let path = path.trim_end_matches(".rs").trim_end_matches("/mod").trim_end_matches("/lib");
+    let path = path.trim_start_matches("src/");
+    let path = path.trim_end_matches(".rs").trim_end_matches("/mod");
     path.split('/').map(String::from).collect()
 }
 
@@ -91,7 +83,10 @@ fn collect_paths(tokens: &[TokenTree], mut names: Names, found: &mut Vec<Mention
             }
             return;
         }
-        TokenTree::Ident(word) if word == "crate" => names.clear(),
+        TokenTree::Ident(word) if word == "crate" => {
+            // The crate of `cli` begins at `src`, and each other one at its folder.
+            names.truncate(if names[0] == "cli" { 0 } else { 1 });
+        }
         TokenTree::Ident(word) if word == "super" => drop(names.pop()),
         TokenTree::Ident(word) if word != "self" => names.push(word.to_string()),
         _ => {}
@@ -109,39 +104,25 @@ fn mentions(path: &str, code: &str) -> Vec<Mention> {
     found
 }
 
-/// Returns the row that a path leads to. A whole folder counts as its first row.
+/// Returns the row that a path leads to.
 fn row_of(names: &[String], rows: &[Names]) -> Option<usize> {
-    if names.is_empty() {
-        return None;
-    }
-    let innermost = rows.iter().rposition(|row| names.starts_with(row));
-    innermost.or_else(|| rows.iter().position(|row| row.starts_with(names)))
+    rows.iter().rposition(|row| names.starts_with(row))
 }
 
 /// Returns the rule that forbids the module in row `from` to use a path.
 fn broken_rule(from: usize, path: &[String], rows: &[Names]) -> Option<&'static str> {
-    let is_test_helper = matches!(path, [_, name, ..] if TEST_HELPERS.contains(&name.as_str()));
-    if path == [ROOT_MACRO] || is_test_helper {
+    if path.iter().take(2).any(|name| AT_THE_ROOT.contains(&name.as_str())) {
         return None;
     }
-    let Some(to) = row_of(path, rows) else {
-        return Some("use a path that begins with a folder or with a module of the engine");
-    };
-    let own = rows[from][0].as_str();
-    let other = rows[to][0].as_str();
-    if own != other && PURPOSES.contains(&own) && PURPOSES.contains(&other) {
-        Some("the purposes never import each other; move down what they share")
-    } else if own == "verify" && UNKNOWN_TO_VERIFY.contains(&other) {
-        Some("of the purposes, verify may import only lab and operate")
-    } else if to > from {
-        Some("it comes later in the table")
-    } else {
-        None
+    match row_of(path, rows) {
+        None => Some("use a path that begins with a module"),
+        Some(to) if to > from => Some("it comes later in the table"),
+        Some(_) => None,
     }
 }
 
 fn forbidden_imports(path: &str, code: &str, table: &[String]) -> Vec<String> {
-    if OTHERS.iter().any(|other| path.starts_with(other)) {
+    if OTHERS.iter().any(|other| path.contains(other)) {
         return Vec::new();
     }
     let rows = Vec::from_iter(table.iter().map(|row| module_of(row)));
@@ -150,10 +131,7 @@ fn forbidden_imports(path: &str, code: &str, table: &[String]) -> Vec<String> {
     };
     let mut mistakes = Vec::new();
     for (line, names) in mentions(path, code) {
-        let is_in_engine = |row: usize| table[row].starts_with("engine/");
-        if !is_in_engine(from) && row_of(&names, &rows).is_some_and(is_in_engine) {
-            mistakes.push(format!("{path}:{line}: import {} from `engine`", names.join("::")));
-        } else if let Some(rule) = broken_rule(from, &names, &rows) {
+        if let Some(rule) = broken_rule(from, &names, &rows) {
             mistakes.push(format!("{path}:{line}: imports {}: {rule}", names.join("::")));
         }
     }
@@ -172,7 +150,7 @@ fn modules_import_only_what_the_map_allows() {
 
 #[test]
 fn subcommands_do_not_import_from_each_other() {
-    let program = slotscope::internal::cli::command();
+    let program = slotscope::internal::command();
     let names = program.get_subcommands().map(|command| command.get_name().replace('-', "_"));
     let subcommands = BTreeSet::from_iter(names);
     let subcommand_of = |names: &[String]| match names {
@@ -195,24 +173,17 @@ fn subcommands_do_not_import_from_each_other() {
 fn finds_every_kind_of_import() {
     let table = table();
     for (path, code) in [
-        ("src/lab/mod.rs", "use crate::learn::player::Ink;"),
-        ("src/lab/mod.rs", "use crate::learn;"),
-        ("src/lab/mod.rs", "use crate::{scenario, learn::{tui::Model}};"),
-        ("src/lab/mod.rs", "use crate::learn::{self as other};"),
-        ("src/lab/mod.rs", "use super::learn::*;"),
-        ("src/lab/mod.rs", "use super::*;"),
-        ("src/lab/mod.rs", "use crate as root;"),
-        ("src/lab/mod.rs", "use crate::tui::Model;"),
-        ("src/lab/mod.rs", "use crate::base::Dur;"),
-        ("src/lab/mod.rs", "mod tests { use super::super::learn::tui; }"),
-        ("src/lab/grid.rs", "use super::super::learn::tui;"),
-        ("src/lab/grid.rs", "fn f() { assert!(crate::learn::tui::ok::<u8>()); }"),
-        ("src/lab/grid.rs", "struct S { model: crate::learn::tui::Model }"),
-        ("src/learn/tui/mod.rs", "use crate::lab::stats;"),
-        ("src/operate/serve/mod.rs", "use crate::keys::Layout;"),
-        ("src/verify/hunt/mod.rs", "use crate::learn::player;"),
-        ("src/scenario/mod.rs", "use crate::analysis::explain;"),
-        ("src/learn/player/mod.rs", "use super::tui::Model;"),
+        ("src/learn/player/mod.rs", "use crate::tui::Model;"),
+        ("src/learn/player/mod.rs", "use crate::Model;"),
+        ("src/learn/player/mod.rs", "use crate::{player, tui::{Model}};"),
+        ("src/learn/player/mod.rs", "use crate::tui::{self as other};"),
+        ("src/learn/player/mod.rs", "use super::tui::*;"),
+        ("src/learn/player/mod.rs", "use super::*;"),
+        ("src/learn/player/mod.rs", "use crate as root;"),
+        ("src/learn/player/mod.rs", "mod tests { use super::super::tui; }"),
+        ("src/learn/player/ink.rs", "use super::super::tui;"),
+        ("src/learn/player/ink.rs", "fn f() { assert!(crate::tui::ok::<u8>()); }"),
+        ("src/learn/player/ink.rs", "struct S { model: crate::tui::Model }"),
         ("src/engine/resp/mod.rs", "use super::world::World;"),
         ("src/attic/mod.rs", ""),
         ("src/learn/attic.rs", ""),
@@ -220,13 +191,12 @@ fn finds_every_kind_of_import() {
         assert_eq!(forbidden_imports(path, code, &table).len(), 1, "{path}: {code}");
     }
     for (path, code) in [
-        ("src/lab/mod.rs", "use crate::{analysis::explain, scenario};"),
-        ("src/lab/mod.rs", "mod tests { use super::learn; }"),
-        ("src/lab/grid.rs", "pub(super) use super::learn::Rate;"),
-        ("src/lab/grid.rs", "// use crate::learn;\nfn f() -> &str { \"crate::learn\" }"),
+        ("src/learn/player/mod.rs", "mod tests { use super::tui; }"),
+        ("src/learn/player/ink.rs", "pub(super) use super::tui::Rate;"),
+        ("src/learn/player/ink.rs", "// use crate::tui;\nfn f() -> &str { \"crate::tui\" }"),
         ("src/learn/tui/mod.rs", "use super::player::stage;"),
-        ("src/verify/hunt/mod.rs", "use crate::{lab::stats, operate::ingest};"),
-        ("src/cli/mod.rs", "use crate::{keys, lab, learn::tui, verify};"),
+        ("src/lab/grid.rs", "use crate::{Lab, stats};"),
+        ("src/cli/mod.rs", "use crate::cli::output;"),
         ("src/packages/share/main.rs", "use crate::cli;"),
     ] {
         assert_eq!(forbidden_imports(path, code, &table), [""; 0], "{path}: {code}");
@@ -253,11 +223,8 @@ fn the_paths_in_the_map_and_the_guide_to_changes_exist() {
 #[test]
 fn the_engine_and_the_analysis_enable_the_determinism_lint() {
     const LINT: &str = "[deny(clippy::disallowed_types, clippy::disallowed_methods)]";
-    for root in ["src/slot/lib.rs", "src/engine/lib.rs"] {
-        assert!(read(root).contains(&format!("#!{LINT}")), "{root} needs #!{LINT}");
-    }
-    for folder in ["support", "analysis"] {
-        let declaration = format!("#{LINT}\nmod {folder};");
-        assert!(read("src/lib.rs").contains(&declaration), "src/lib.rs needs {declaration}");
+    for name in ["slot", "engine", "support", "analysis"] {
+        let root = format!("src/{name}/lib.rs");
+        assert!(read(&root).contains(&format!("#!{LINT}")), "{root} needs #!{LINT}");
     }
 }

@@ -7,9 +7,11 @@ use super::{read, root};
 /// Ends the search for a name among glob imports that form a cycle.
 const MAX_STEPS: u8 = 32;
 
-/// The library's other crates: their names and folders.
-const CRATES: [(&str, &str); 2] = [(ENGINE, "src/engine"), ("slotscope_slot", "src/slot")];
-pub const ENGINE: &str = "engine";
+/// The crates below `cli`, by the names of their folders in `src`.
+const CRATES: [&str; 10] = [
+    "analysis", "engine", "keys", "lab", "learn", "operate", "scenario", "slot", "support",
+    "verify",
+];
 
 /// The items of a module, without tests.
 pub struct Module {
@@ -75,8 +77,8 @@ pub fn name_of(item: &syn::Item) -> Option<String> {
 }
 
 /// Returns the path of the crate that a module is in.
-pub fn crate_of(module: &str) -> &'static str {
-    CRATES.iter().map(|(name, _)| *name).find(|name| module.starts_with(name)).unwrap_or("")
+fn crate_of(module: &str) -> &'static str {
+    CRATES.into_iter().find(|name| module.split("::").next() == Some(name)).unwrap_or("")
 }
 
 fn imports(tree: &syn::UseTree, path: &[String], found: &mut Vec<Import>) {
@@ -127,11 +129,12 @@ impl Module {
 impl Library {
     pub fn read() -> Library {
         let mut library = Library { modules: BTreeMap::new() };
-        for (name, folder) in CRATES.into_iter().chain([("", "src")]) {
-            let file = format!("{folder}/lib.rs");
+        for name in CRATES {
+            let file = format!("src/{name}/lib.rs");
             let code = syn::parse_file(&read(&file)).expect("Rust");
-            library.add(name, &file, folder, code.items);
+            library.add(name, &file, &format!("src/{name}"), code.items);
         }
+        library.add("", "src/lib.rs", "src", syn::parse_file("mod cli;").expect("Rust").items);
         library
     }
 
@@ -193,13 +196,19 @@ impl Library {
         }
     }
 
+    fn has_submodule(&self, module: &str, name: &str) -> bool {
+        !module.is_empty() && self.modules.contains_key(&join(module, name))
+    }
+
     fn find_within(&self, module: &str, path: &[String], depth: u8) -> Option<Meaning<'_>> {
         let (key, _) = self.modules.get_key_value(module)?;
         let Some((first, rest)) = path.split_first() else { return Some(Meaning::Module(key)) };
         let depth = depth.checked_sub(1)?;
         match first.as_str() {
             "crate" => return self.find_within(crate_of(module), rest, depth),
-            name if name == crate_of(name) => return self.find_within(name, rest, depth),
+            name if CRATES.contains(&name) && !self.has_submodule(module, name) => {
+                return self.find_within(name, rest, depth);
+            }
             "self" => return self.find_within(module, rest, depth),
             "super" => {
                 let above = module.rsplit_once("::").map_or("", |(above, _)| above);

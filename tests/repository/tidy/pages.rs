@@ -4,8 +4,8 @@ use engine::base::Lang;
 use engine::base::Quantiles;
 use engine::world::net::NetModel;
 use engine::world::plan::Step;
-use slotscope::internal::lesson::{GLOSSARY, Term};
-use slotscope::internal::tui::line;
+use scenario::steps::line;
+use scenario::{GLOSSARY, Term};
 
 use super::source::doc;
 use super::{page, read};
@@ -53,7 +53,7 @@ fn the_page_of_faults_and_checks_is_up_to_date() {
 fn the_page_of_commands_is_up_to_date() {
     let mut text = generated_header("src/cli/")
         + "# Commands\n\nThe output of `--help` for each command. `-h` shows only the common options.\n";
-    manual(&mut text, &slotscope::internal::cli::command(), &[]);
+    manual(&mut text, &slotscope::internal::command(), &[]);
     page("book/src/reference/commands.md", &text);
 }
 

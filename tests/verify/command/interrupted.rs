@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
-use slotscope::internal::fidelity::real;
+use verify::real;
 
 use super::{KILL, subject};
 use crate::support::hang::eventually;

@@ -12,8 +12,9 @@ use std::sync::atomic::AtomicBool;
 
 use engine::params::{parse_conf, parse_sentinel_conf};
 use engine::redis::rules::Version;
-use slotscope::internal::fidelity::{Ports, SCRIPT, Subject, real, simulated};
 use slotscope::scenario;
+use support::Ports;
+use verify::{SCRIPT, Subject, real, simulated};
 
 use crate::support::program::slotscope;
 use crate::support::require_redis;

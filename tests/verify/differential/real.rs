@@ -8,8 +8,7 @@ use std::sync::atomic::AtomicBool;
 use engine::params::Config;
 use engine::resp::Value;
 use engine::world::plan::{NodeSpec, Plan};
-use slotscope::internal::fidelity::Servers as Processes;
-use slotscope::internal::fidelity::{Home, conf_name};
+use verify::{Home, Servers as Processes, conf_name};
 
 use crate::support::SETTINGS;
 

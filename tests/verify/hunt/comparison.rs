@@ -7,7 +7,7 @@ use slotscope::scenario;
 
 use super::folder::Workdir;
 use super::root;
-use crate::support::sweep;
+use sampling::sweep;
 
 #[test]
 #[ignore = "slow: .ci/run slow"]

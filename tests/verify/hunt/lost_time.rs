@@ -6,7 +6,7 @@ use engine::check::InvariantStatus;
 use engine::trace::Level;
 use slotscope::scenario;
 
-use crate::support::sweep;
+use sampling::sweep;
 
 const ONE_REPLICA: &str = r#"
 cluster.form = "nodes.conf"

@@ -17,13 +17,12 @@ use engine::base::Dur;
 use engine::check::{InvariantResult, InvariantStatus};
 use engine::trace::{Fact, Level};
 use engine::world::plan::{Action, Step};
-use slotscope::internal::hunt;
-use slotscope::internal::hunt::{Hunt, shrink};
 use slotscope::scenario::{self, Scenario};
+use verify::{Hunt, shrink};
 
 use crate::support::program::{interrupt, output, program, slotscope};
-use crate::support::sweep;
 use crate::support::transcript::transcripts;
+use sampling::sweep;
 
 transcripts![
     continued,
@@ -136,7 +135,7 @@ const SMALL: usize = 5;
 
 /// Whether the run meets its expectations and breaks the checks.
 fn shows(scenario: &Scenario, checks: &[&str]) -> bool {
-    let outcome = hunt::run(scenario);
+    let outcome = verify::run_hunt(scenario);
     let broken = |name: &&str| {
         outcome
             .invariants
@@ -204,7 +203,7 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
         do.command = { node = "n2", run = "CLUSTER FAILOVER" }
     "#;
     std::fs::write(&file, text).expect("written");
-    assert!(hunt::run(&load(Path::new(&file))).ok());
+    assert!(verify::run_hunt(&load(Path::new(&file))).ok());
     let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
     assert!(code == Some(3) && text.contains("the event `promoted on n2`"), "{text}");
     assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
@@ -214,7 +213,8 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
 fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
     let base = load(&root().join("scenarios/hunt/cluster.toml"));
     let run = |fault: &str| {
-        let outcome = hunt::run(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
+        let outcome =
+            verify::run_hunt(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
         let judged = |finding: &InvariantResult| {
             finding.invariant.name == "coverage-returns"
                 && matches!(finding.status, InvariantStatus::Passed)
@@ -297,10 +297,10 @@ fn shrinking_removes_steps_without_effect() {
         plan.steps.push(Step::new(first, Action::Command { node: node.clone(), words }));
     }
     plan.steps.sort_by_key(|step| step.at);
-    let target = hunt::wanted("one-win-per-epoch").expect("a check");
+    let target = verify::wanted("one-win-per-epoch").expect("a check");
     let (best, runs) = shrink(&scenario, &[target], &|_, _| true);
     assert!(best.plan.steps.len() <= small && runs > 0, "{} steps", best.plan.steps.len());
-    assert!(hunt::run(&best).ok());
+    assert!(verify::run_hunt(&best).ok());
     // If it is stopped, it returns the best scenario so far.
     let (same, runs) = shrink(&scenario, &[target], &|_, _| false);
     assert!(runs == 1 && same.plan.steps.len() == scenario.plan.steps.len());

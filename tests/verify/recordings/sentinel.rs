@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
-use slotscope::internal::fidelity::{Recorder, Setup};
 use slotscope::scenario;
+use verify::{Recorder, Setup};
 
-use crate::support::sweep;
+use sampling::sweep;
 
 /// The seeds to try for each recorded trial. Some orders of events are rare, but the rarest appears
 /// early in this range.

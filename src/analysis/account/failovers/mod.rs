@@ -13,7 +13,7 @@ mod event;
 mod reader;
 mod record;
 pub(crate) mod sentinel;
-pub(in crate::analysis) mod story;
+pub(crate) mod story;
 #[cfg(test)]
 mod tests;
 

@@ -1,12 +1,12 @@
 use rayon::prelude::*;
 
 use super::*;
-use crate::scenario::{Scenario, library};
-use crate::support::sweep;
 use engine::base::{Dur, SimTime};
 use engine::trace::phase::Phase;
 use engine::trace::{DenyReason, Level};
 use engine::world::World;
+use sampling::sweep;
+use scenario::Scenario;
 
 const CLUSTER: &str = "cluster = { form = 'settled', config.cluster-node-timeout = 1000 }\n";
 const SENTINELS: &str = "replication.replicas = 2\nsentinel.down-after-milliseconds = 1000\n";
@@ -16,7 +16,7 @@ const PAUSES: &str = "end = '200s'
 const LONGEST_RUN: Dur = Dur::secs(200);
 
 fn parse(text: &str) -> Scenario {
-    crate::scenario::parse("t", &format!("title = 't'\n{text}"), "".as_ref()).expect("a scenario")
+    scenario::parse("t", &format!("title = 't'\n{text}"), "".as_ref()).expect("a scenario")
 }
 
 fn run(scenario: &Scenario) -> World {

@@ -1,6 +1,6 @@
 //! Which operation has asked for the atomic migration of which slots.
 
-use crate::slot::SlotSet;
+use slot::SlotSet;
 
 /// The slots that operations have asked for, and that have not moved yet, oldest first.
 ///

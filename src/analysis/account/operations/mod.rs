@@ -16,18 +16,18 @@ use engine::base::SimTime;
 use engine::redis::tools::cli::subcommand;
 use engine::service::Span;
 use engine::trace::{FactId, HostId};
-pub(crate) use reader::OperationsReader;
+pub use reader::OperationsReader;
 
 /// What the operator has done since the deployment was formed, as it stood at one time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Operations {
+pub struct Operations {
     /// In the order in which they began.
     pub all: Vec<Operation>,
     pub shutdown_timeouts: Vec<ShutdownTimeout>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Operation {
+pub struct Operation {
     pub kind: OperationKind,
     /// The node of a command, or the host of redis-cli. No host for a file.
     pub host: HostId,
@@ -48,7 +48,7 @@ pub(crate) struct Operation {
 
 /// The first error with which the target of an atomic migration has rejected imported commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ImportRejection {
+pub struct ImportRejection {
     pub target: HostId,
     pub error: Arc<str>,
     /// Whether the target has taken the slots all the same.
@@ -56,7 +56,7 @@ pub(crate) struct ImportRejection {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum OperationKind {
+pub enum OperationKind {
     Command,
     RedisCli,
     Copy { to: Arc<str> },
@@ -64,7 +64,7 @@ pub(crate) enum OperationKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Progress {
+pub enum Progress {
     /// `setback` is the server's reason why the latest attempt to move slots has failed.
     Running {
         setback: Option<Arc<str>>,
@@ -74,7 +74,7 @@ pub(crate) enum Progress {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Failure {
+pub enum Failure {
     /// The error that a server has replied, or the line with which redis-cli has given up.
     Error(Arc<str>),
     /// The reason with which a server has given up a failover or a migration that it had accepted.
@@ -90,7 +90,7 @@ pub(crate) enum Failure {
 
 /// A command on its way to one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Request {
+pub struct Request {
     pub event: FactId,
     pub node: HostId,
     pub at: SimTime,
@@ -99,21 +99,21 @@ pub(crate) struct Request {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Reply {
+pub struct Reply {
     pub at: SimTime,
     /// As redis-cli prints it on a terminal.
     pub text: Arc<str>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ToolExit {
+pub struct ToolExit {
     pub at: SimTime,
     pub code: u8,
 }
 
 /// A master has waited for lagging replicas until `shutdown-timeout`. Its writes were paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ShutdownTimeout {
+pub struct ShutdownTimeout {
     pub node: HostId,
     pub span: Span,
     pub lagging_replicas: u32,

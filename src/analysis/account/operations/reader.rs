@@ -7,14 +7,14 @@ use super::migrations::Migrations;
 use super::work::{Work, cancels_takeover, slot_ranges};
 use super::{Failure, ImportRejection, Operation, OperationKind, Operations, Progress};
 use super::{Reply, Request, ShutdownTimeout, ToolExit};
-use crate::slot::SlotSet;
 use engine::base::{Id, SimTime};
 use engine::service::Span;
 use engine::trace::{Event, Fact, FactId, HostId, Names};
+use slot::SlotSet;
 
 /// Reads each event of a run once, and gives the operations as they stood at any time up to there.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct OperationsReader {
+pub struct OperationsReader {
     events_read: usize,
     has_begun: bool,
     histories: Vec<History>,

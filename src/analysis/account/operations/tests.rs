@@ -24,7 +24,7 @@ fn step(at: &str, action: &str) -> String {
 /// follows the run agrees with one that reads it afterwards, at every time.
 fn operations(deployment: &str, steps: &[String]) -> Operations {
     let text = format!("title = 'Commands'\n{deployment}\n{}", steps.concat());
-    let scenario = crate::scenario::parse("commands", &text, Path::new("")).expect("valid");
+    let scenario = scenario::parse("commands", &text, Path::new("")).expect("valid");
     let mut w = engine::check::Run::new(&scenario.plan, 1, Level::Notice).world;
     let mut follower = OperationsReader::default();
     let mut seen = Vec::new();

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use super::{Failure, Progress};
-use crate::slot::{SLOTS, SlotSet};
 use engine::redis::tools::cli::is_endless;
 use engine::trace::sentinel::Kind;
 use engine::trace::text::log_line;
 use engine::trace::{Fact, Names};
+use slot::{SLOTS, SlotSet};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Work {

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{has_slots, master_of, node_with_id, views};
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
-use crate::analysis::advice::machines::{check_machines, has_run};
-use crate::analysis::explain::last_owners;
-use crate::slot::SlotSet;
+use crate::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
+use crate::advice::machines::{check_machines, has_run};
+use crate::explain::last_owners;
 use engine::redis::Addr;
 use engine::redis::bus::Bus;
 use engine::redis::bus::node::Flags;
@@ -14,8 +13,9 @@ use engine::redis::repl::LinkState;
 use engine::service::Reason;
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
+use slot::SlotSet;
 
-pub(in crate::analysis::advice) const CHECKS: &[ProblemCheck] =
+pub(in crate::advice) const CHECKS: &[ProblemCheck] =
     &[find_members, check_two_masters, explain_outage, check_machines, check_replicas, check_views];
 
 /// A node is a member unless it has been removed, or has never joined.
@@ -193,7 +193,7 @@ pub(super) fn unfinished_slots(w: &World, node: HostId, doubtful: &SlotSet) -> V
 }
 
 /// Returns whether a table has a node under its current id and address.
-pub(in crate::analysis::advice) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
+pub(in crate::advice) fn knows(w: &World, bus: &Bus, node: HostId) -> bool {
     let Some(row) = w.node_id(node).and_then(|id| bus.find(id)).map(|row| bus.row(row)) else {
         return false;
     };

@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::checks::{knows, replica_counts, stale_ids, unfinished_slots};
 use super::{has_slots, master_of, node_with_id, views};
-use crate::analysis::advice::SMALLEST_CLUSTER;
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind};
-use crate::analysis::advice::operator::{DeadEnd, Operator};
-use crate::analysis::advice::remedy::{Condition, RemedyStep, StepArgument};
-use crate::slot::{SLOTS, SlotSet};
+use crate::advice::SMALLEST_CLUSTER;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind};
+use crate::advice::operator::{DeadEnd, Operator};
+use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use engine::base::Dur;
 use engine::redis::bus::Bus;
 use engine::redis::rules::Version;
 use engine::trace::HostId;
 use engine::world::World;
+use slot::{SLOTS, SlotSet};
 
 /// Up to this number, slots are listed one by one, which all versions understand.
 const FEW_SLOTS: u16 = 8;

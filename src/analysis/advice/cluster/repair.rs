@@ -3,11 +3,11 @@
 use super::checks::saved_masters;
 use super::mend::mend;
 use super::{has_slots, master_of, views};
-use crate::analysis::advice::diagnosis::ProblemKind;
-use crate::analysis::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
-use crate::analysis::advice::remedy::Condition;
-use crate::analysis::explain::copies::{cluster_holders, has_all_of};
-use crate::analysis::explain::last_owners;
+use crate::advice::diagnosis::ProblemKind;
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
+use crate::advice::remedy::Condition;
+use crate::explain::copies::{cluster_holders, has_all_of};
+use crate::explain::last_owners;
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
 
@@ -29,7 +29,7 @@ impl Promotion {
     }
 }
 
-pub(in crate::analysis::advice) const APPROACHES: &[Approach] = &[
+pub(in crate::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Wait, run: wait_for_failovers },
     Approach { intent: Intent::Restore, run: restore_the_masters },
     Approach {

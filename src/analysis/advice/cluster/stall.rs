@@ -3,18 +3,18 @@
 use std::cmp::Reverse;
 
 use super::views;
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::{is_outnumbered, last_owners, lost_master};
-use crate::slot::SLOTS;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
+use crate::explain::gate::Gate;
+use crate::explain::{is_outnumbered, last_owners, lost_master};
 use engine::redis::bus::Bus;
 use engine::redis::bus::node::{Flags, Row};
 use engine::redis::bus::nodes_conf::flags_text;
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
+use slot::SLOTS;
 
 /// Looks at the lost masters first, then at the suspected ones, and then at slots without an owner.
-pub(in crate::analysis::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
+pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
     let lost_masters = diagnosis.nodes(ProblemKind::LostMaster);
     let (owners, _free) = last_owners(w);
     let (lost, running): (Vec<_>, Vec<_>) =

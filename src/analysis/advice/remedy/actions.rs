@@ -1,13 +1,13 @@
 //! Turns the steps of a remedy into actions on a simulated world.
 
 use super::{RemedyStep, StepArgument};
-use crate::analysis::advice::machines::broken_links;
-use crate::slot::key_slot;
+use crate::advice::machines::broken_links;
 use engine::base::{Dur, Id as _};
 use engine::redis::users::DEFAULT;
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::plan::Action;
+use slot::key_slot;
 
 const MIGRATE_TIMEOUT_MS: &str = "10000";
 

@@ -1,7 +1,7 @@
 //! The conditions that a remedy waits for, and how a simulated world is checked for them.
 
-use crate::analysis::advice::cluster;
-use crate::analysis::advice::machines::is_responsive;
+use crate::advice::cluster;
+use crate::advice::machines::is_responsive;
 use engine::redis::bus::{Bus, node::Row};
 use engine::redis::repl::LinkState;
 use engine::redis::sentinel::Sentinel;
@@ -12,7 +12,7 @@ use engine::world::World;
 
 /// Something that a read-only command shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Condition {
+pub enum Condition {
     Replies(HostId),
     /// One of the nodes is a master.
     IsMaster(Vec<HostId>),

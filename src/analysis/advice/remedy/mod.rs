@@ -4,7 +4,7 @@ mod actions;
 mod condition;
 
 pub(super) use actions::{is_cut, password};
-pub(crate) use condition::Condition;
+pub use condition::Condition;
 use engine::base::Dur;
 use engine::trace::HostId;
 
@@ -21,12 +21,12 @@ const INCIDENTAL: [&str; 5] = [
 const OPTIONAL: [&str; 4] = ["CONFIG REWRITE", "CLUSTER FORGET", "BGSAVE", "SHUTDOWN"];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Remedy {
+pub struct Remedy {
     pub steps: Vec<RemedyStep>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RemedyStep {
+pub enum RemedyStep {
     Start(HostId),
     /// Starts a node whose links nobody could see, and repairs them if they need it.
     StartConnected(HostId),
@@ -69,7 +69,7 @@ pub(crate) enum RemedyStep {
 /// An argument of a command. What differs between a rehearsal and the real deployment is looked up
 /// when it is needed, so a remedy never contains a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum StepArgument {
+pub enum StepArgument {
     Text(String),
     Id(HostId),
     /// An id that a node used to have.

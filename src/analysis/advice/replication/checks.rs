@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::set::{ReplicationSet, active_nodes, master_of, node_at};
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
-use crate::analysis::advice::machines::{check_machines, has_run, is_responsive};
-use crate::analysis::advice::remedy::password;
+use crate::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
+use crate::advice::machines::{check_machines, has_run, is_responsive};
+use crate::advice::remedy::password;
 use engine::redis::Addr;
 use engine::redis::access::NOAUTH;
 use engine::redis::repl::LinkState;
@@ -15,8 +15,7 @@ use engine::redis::users::DEFAULT;
 use engine::trace::HostId;
 use engine::world::World;
 
-pub(in crate::analysis::advice) const CHECKS: &[ProblemCheck] =
-    &[check_service, check_machines, check_links];
+pub(in crate::advice) const CHECKS: &[ProblemCheck] = &[check_service, check_machines, check_links];
 
 pub(super) const HELLO: &str = "__sentinel__:hello";
 

@@ -7,15 +7,15 @@ use std::cmp::Reverse;
 
 use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
-use crate::analysis::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
-use crate::analysis::advice::remedy::{Condition, RemedyStep, StepArgument, password};
-use crate::analysis::advice::standing::Standing;
-use crate::analysis::explain::copies::{has_all_of, replication_holders};
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
+use crate::advice::remedy::{Condition, RemedyStep, StepArgument, password};
+use crate::advice::standing::Standing;
+use crate::explain::copies::{has_all_of, replication_holders};
 use engine::redis::users::DEFAULT;
 use engine::trace::HostId;
 use engine::world::World;
 
-pub(in crate::analysis::advice) const APPROACHES: &[Approach] = &[
+pub(in crate::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Wait, run: wait_for_failovers },
     Approach { intent: Intent::Restore, run: restore_the_masters },
     Approach { intent: Intent::Replace, run: fail_over_and_restore },

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::analysis::advice::machines::has_run;
+use crate::advice::machines::has_run;
 use engine::base::{Address, Id as _};
 use engine::params::{Config, MonitorConf};
 use engine::redis::Addr;

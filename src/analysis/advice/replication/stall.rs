@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 
 use super::set::{Monitor, ReplicationSet};
-use crate::analysis::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
-use crate::analysis::explain::gate::Gate;
+use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
+use crate::explain::gate::Gate;
 use engine::redis::sentinel::state::{FailoverState, InstanceFlags};
 use engine::trace::Fact;
 use engine::trace::sentinel::Kind as Event;
 use engine::world::World;
 
-pub(in crate::analysis::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
+pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
     let has = |set: &ReplicationSet, kind: ProblemKind| {
         diagnosis.nodes(kind).iter().any(|node| set.servers.contains(node))
     };

@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::advice::clauses::instruction;
-use crate::analysis::advice::directory::{Directory, PASSWORD};
-use crate::analysis::advice::remedy::{RemedyStep, StepArgument};
-use crate::support::files::shell_quote;
+use crate::advice::clauses::instruction;
+use crate::advice::directory::{Directory, PASSWORD};
+use crate::advice::remedy::{RemedyStep, StepArgument};
 use engine::base::{Id as _, tr};
 use engine::trace::HostId;
+use support::shell_quote;
 
 /// Returns the commands of these steps. What redis-cli cannot do is a comment.
-pub(crate) fn lines(steps: &[RemedyStep], directory: &Directory) -> Vec<String> {
+pub fn lines(steps: &[RemedyStep], directory: &Directory) -> Vec<String> {
     let mut commands = CommandWriter::new(directory);
     let body: Vec<String> = steps.iter().flat_map(|step| commands.lines(step)).collect();
     [commands.preamble(), body].concat()
 }
 
 /// Returns the commands that fetch the data of these servers over the network.
-pub(crate) fn downloads(nodes: &[HostId], directory: &Directory) -> Vec<String> {
+pub fn downloads(nodes: &[HostId], directory: &Directory) -> Vec<String> {
     let mut commands = CommandWriter::new(directory);
     nodes.iter().map(|&node| commands.download(node)).collect()
 }

@@ -1,9 +1,9 @@
 //! The shell commands with which a script tests whether a wait is over.
 
 use super::ScriptWriter;
-use crate::analysis::advice::remedy::{Condition, StepArgument};
-use crate::support::files::shell_quote;
+use crate::advice::remedy::{Condition, StepArgument};
 use engine::trace::HostId;
+use support::shell_quote;
 
 const REPLICATION: &str = "info replication";
 const NODES: &str = "cluster nodes";

@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use super::commands::CommandWriter;
-use crate::analysis::advice::clauses::{clause, describe_wait, instruction, is_alike, settle};
-use crate::analysis::advice::copies::Copies;
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::remedy::{Condition, Remedy, RemedyStep};
-use crate::support::report::{Report, sentence};
+use crate::advice::clauses::{clause, describe_wait, instruction, is_alike, settle};
+use crate::advice::copies::Copies;
+use crate::advice::directory::Directory;
+use crate::advice::remedy::{Condition, Remedy, RemedyStep};
 use engine::base::tr;
+use support::{Report, sentence};
 
 /// The commands that belong to the step before them.
 const SEQUELS: [&str; 3] = ["CONFIG REWRITE", "CONFIG SET masteruser", "CLUSTER BUMPEPOCH"];
@@ -72,7 +72,7 @@ fn title(steps: &[RemedyStep], directory: &Directory) -> String {
 }
 
 /// Adds the numbered steps of a remedy.
-pub(crate) fn add_to(report: &mut Report, remedy: &Remedy, directory: &Directory) {
+pub fn add_to(report: &mut Report, remedy: &Remedy, directory: &Directory) {
     let mut commands = CommandWriter::new(directory);
     let mut steps = Vec::new();
     for step in numbered_steps(remedy, directory) {

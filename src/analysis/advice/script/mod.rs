@@ -13,18 +13,17 @@ use super::copies::Copies;
 use super::directory::{Directory, StateSign};
 use super::rehearsal::{Role, Roles};
 use super::remedy::{Condition, Remedy, RemedyStep, StepArgument};
-use crate::support::files::shell_quote;
-use crate::support::report::sentence;
 use commands::{CommandWriter, SavedSetting};
 use engine::base::tr;
 use engine::trace::HostId;
 use listing::{Content, numbered_steps};
+use support::{sentence, shell_quote};
 
 /// The rate at which a dataset is assumed to be saved, sent or loaded, for the deadlines.
 const BYTES_PER_SECOND: u64 = 10 << 20;
 
 /// One plan of a script.
-pub(crate) struct ScriptBranch<'a> {
+pub struct ScriptBranch<'a> {
     /// When it applies, as a clause.
     pub condition: Option<String>,
     pub remedy: &'a Remedy,
@@ -49,7 +48,7 @@ impl ScriptBranch<'_> {
 }
 
 /// Returns the lines of a script. With a condition, it asks which branch applies.
-pub(crate) fn lines(branches: &[ScriptBranch<'_>], directory: &Directory) -> Vec<String> {
+pub fn lines(branches: &[ScriptBranch<'_>], directory: &Directory) -> Vec<String> {
     if branches.iter().all(|branch| numbered_steps(branch.remedy, directory).is_empty()) {
         return Vec::new();
     }

@@ -1,11 +1,9 @@
 //! The attempts of sentinels, as the library and the details of `explain` show them.
 
 use super::{Attempt, Outcome, clocks::clocks, votes::votes};
-use crate::analysis::account::failovers::sentinel::{Circumstance, Leadership};
-use crate::analysis::account::failovers::{
-    AttemptEnd, AttemptRecord, FailoverRecord, Failovers, TracedRun,
-};
-use crate::analysis::explain::recap::Recap;
+use crate::account::failovers::sentinel::{Circumstance, Leadership};
+use crate::account::failovers::{AttemptEnd, AttemptRecord, FailoverRecord, Failovers, TracedRun};
+use crate::explain::recap::Recap;
 use engine::redis::registry::Registry;
 use engine::trace::Trace;
 use engine::world::plan::Plan;
@@ -18,7 +16,7 @@ pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
 }
 
 /// Like [`attempts`], with a recap of each.
-pub(crate) fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt, Recap)> {
+pub fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt, Recap)> {
     let mut all = Vec::new();
     for record in &failovers.records {
         for view in AttemptView::all(run, record) {
@@ -32,7 +30,7 @@ pub(crate) fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt
 
 impl Attempt {
     /// Returns the attempt that has promoted the winner of a failover by sentinels.
-    pub(crate) fn winning(record: &FailoverRecord, run: TracedRun<'_>) -> Option<Attempt> {
+    pub fn winning(record: &FailoverRecord, run: TracedRun<'_>) -> Option<Attempt> {
         let view = AttemptView::all(run, record).find(|view| view.attempt.has_promoted())?;
         Some(view.attempt(&view.recap()))
     }

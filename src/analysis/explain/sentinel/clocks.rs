@@ -1,7 +1,7 @@
 //! The names and effects of a sentinel's timers.
 
 use super::Clock;
-use crate::analysis::account::failovers::sentinel::{Timer, TimerRun};
+use crate::account::failovers::sentinel::{Timer, TimerRun};
 use engine::base::tr;
 use engine::redis::registry::Registry;
 use engine::trace::sentinel::Watched;

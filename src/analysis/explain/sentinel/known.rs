@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::account::failovers::sentinel::sentinel_event;
-use crate::analysis::explain::obstacle::{Drawback, Heir};
-use crate::analysis::explain::watch::{
-    KnownPeer, MonitoredMaster, SentinelKnowledge, UnresolvedName,
-};
+use crate::account::failovers::sentinel::sentinel_event;
+use crate::explain::obstacle::{Drawback, Heir};
+use crate::explain::watch::{KnownPeer, MonitoredMaster, SentinelKnowledge, UnresolvedName};
 use engine::base::{Address, Id as _};
 use engine::params::{MonitorConf, SentinelConf};
 use engine::redis::Addr;

@@ -1,16 +1,16 @@
 //! Reads from a simulated world what decides whether its sentinels can replace a master.
 
 use super::known::{Horizon, monitored_masters};
-use crate::analysis::account::failovers::sentinel::monitors_group;
-use crate::analysis::explain::lost::absence;
-use crate::analysis::explain::obstacle::{Drawback, Heir, LostMaster, Obstacle, Votes};
-use crate::analysis::explain::reach::NodeReach;
-use crate::analysis::explain::watch::{MonitoredMaster, Prospect, SentinelKnowledge};
+use crate::account::failovers::sentinel::monitors_group;
+use crate::explain::lost::absence;
+use crate::explain::obstacle::{Drawback, Heir, LostMaster, Obstacle, Votes};
+use crate::explain::reach::NodeReach;
+use crate::explain::watch::{MonitoredMaster, Prospect, SentinelKnowledge};
 use engine::base::Id as _;
 use engine::world::World;
 
 /// Returns the monitored masters that are down.
-pub(in crate::analysis::explain) fn lost_masters(w: &World) -> Vec<LostMaster> {
+pub(in crate::explain) fn lost_masters(w: &World) -> Vec<LostMaster> {
     let all = monitored_masters(w, Horizon::Now);
     all.iter().filter(|watch| watch.is_down).map(|watch| read(w, watch)).collect()
 }

@@ -1,8 +1,8 @@
 //! Sentences about unusual attempts of sentinels, such as those with rival candidates, too few
 //! votes or TILT mode.
 
-use crate::analysis::account::failovers::TracedRun;
-use crate::analysis::account::failovers::sentinel::{
+use crate::account::failovers::TracedRun;
+use crate::account::failovers::sentinel::{
     Circumstance, Demoter, Demotion, FalseAlarm, REPLY_VALIDITY,
 };
 use engine::base::{Dur, listed, tr};

@@ -18,10 +18,10 @@ mod votes;
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::{FactId, HostId, phase, thought::Eligible};
 
-pub(crate) use attempt::analyse;
+pub use attempt::analyse;
 pub use attempt::attempts;
 pub(super) use lost::lost_masters;
-pub(crate) use placement::{NO_NEW_CLIENTS, placements_now};
+pub use placement::{NO_NEW_CLIENTS, placements_now};
 pub use placement::{Placement, Row};
 pub(super) use steps::recap;
 

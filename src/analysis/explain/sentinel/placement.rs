@@ -4,8 +4,8 @@
 use serde::Serialize;
 
 use super::known::{Horizon, monitored_masters};
-use crate::analysis::explain::reach::{NodeReach, machine_of};
-use crate::analysis::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
+use crate::explain::reach::{NodeReach, machine_of};
+use crate::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
 use engine::base::{Lang, Localized, localized};
 use engine::rerun::Budget;
 use engine::rerun::readiness::{Readiness, readiness_without};
@@ -16,7 +16,7 @@ use engine::world::World;
 const MAX_HOSTS_FOR_ALL_FAILURES: usize = 5;
 
 /// Describes [`Readiness::NoNewClients`].
-pub(crate) const NO_NEW_CLIENTS: Localized = localized(
+pub const NO_NEW_CLIENTS: Localized = localized(
     "running clients go on, but new ones find no sentinel to ask",
     "已连接的客户端不受影响，但新客户端找不到哨兵，连不上主节点",
 );
@@ -89,7 +89,7 @@ impl Row {
 
 impl Placement {
     /// Returns the verdict of a drill. The row's counts only say why, or stand in without one.
-    pub(crate) fn verdict(&self, w: &World, row: &Row, budget: &mut Budget<'_>) -> &'static str {
+    pub fn verdict(&self, w: &World, row: &Row, budget: &mut Budget<'_>) -> &'static str {
         if w.is_real() || w.formed_at.is_none() {
             return row.verdict();
         }
@@ -114,7 +114,7 @@ impl Placement {
 
 /// Returns how host failures would affect each monitored master, by what the sentinels know now.
 /// Nodes that are down, paused or cut off stay so in every row.
-pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
+pub fn placements_now(w: &World) -> Vec<Placement> {
     monitored_masters(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
 }
 

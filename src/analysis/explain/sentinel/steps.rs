@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use super::attempt::AttemptView;
-use crate::analysis::account::failovers::sentinel::{Circumstance, WriteAfterPromotion};
-use crate::analysis::account::failovers::{Agreement, FailoverRecord, FirstSuspicion, TracedRun};
-use crate::analysis::explain::ExplainedPhase;
-use crate::analysis::explain::recap::{KeyMoment, Recap};
+use crate::account::failovers::sentinel::{Circumstance, WriteAfterPromotion};
+use crate::account::failovers::{Agreement, FailoverRecord, FirstSuspicion, TracedRun};
+use crate::explain::ExplainedPhase;
+use crate::explain::recap::{KeyMoment, Recap};
 use engine::base::tr;
 use engine::trace::phase::Phase;
 
 /// Returns the recap of the deciding attempt. If nothing about that one is unusual, it has the
 /// remarks on an earlier one.
-pub(in crate::analysis::explain) fn recap(run: TracedRun<'_>, record: &FailoverRecord) -> Recap {
+pub(in crate::explain) fn recap(run: TracedRun<'_>, record: &FailoverRecord) -> Recap {
     let is_later = |view: &AttemptView<'_>| record.is_won() && !view.attempt.has_promoted();
     let mut latest_first = AttemptView::all(run, record).rev().skip_while(is_later);
     let Some(deciding) = latest_first.next() else { return Recap::outline(record, run) };

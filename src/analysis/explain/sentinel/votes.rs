@@ -1,7 +1,7 @@
 //! Why a sentinel did or did not vote for a candidate.
 
 use super::Vote;
-use crate::analysis::account::failovers::{Answer, AttemptRecord, VoteRecord};
+use crate::account::failovers::{Answer, AttemptRecord, VoteRecord};
 use engine::base::{Lang, tr};
 use engine::trace::text::denied_in;
 

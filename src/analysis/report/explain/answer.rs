@@ -1,23 +1,23 @@
 //! The default report: the outage and its largest share, the phases, and the causes.
 
-use crate::analysis::story::RunStory;
-use crate::analysis::story::ending::Ending;
+use crate::story::RunStory;
+use crate::story::ending::Ending;
 use std::collections::BTreeSet;
 
 use super::phases::{phase_spread_table, share_sentence};
-use crate::analysis::explain::episodes::since_formed;
-use crate::analysis::explain::experience::Experience;
-use crate::analysis::explain::just_before;
-use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::summary::Summary;
-use crate::analysis::report::{causes, notes, outages};
-use crate::support::report::{Column, Report, Table, Tone, abbreviated_names};
+use crate::explain::episodes::since_formed;
+use crate::explain::experience::Experience;
+use crate::explain::just_before;
+use crate::explain::recap::Recap;
+use crate::explain::summary::Summary;
+use crate::report::{causes, notes, outages};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Dur, SimTime, tr};
 use engine::service::MIN_OUTAGE;
 use engine::trace::phase::Phase;
 use engine::world::probe::conditions::Conditions;
 use engine::world::{World, unsimulated};
+use support::{Column, Report, Table, Tone, abbreviated_names};
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
 const MAX_ROWS: usize = 5;

@@ -1,13 +1,13 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::analysis::account::failovers::Failovers;
-use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
-use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
+use crate::account::failovers::Failovers;
+use crate::explain::{self, Ballot, ChainLink, Failover};
 use engine::base::{Lang, SimTime, tr};
 use engine::rerun::first_master;
 use engine::trace::text::{denied_in, headline_in};
 use engine::world::World;
+use support::{Cell, Column, Report, Table, Tone, abbreviated_names};
 
 pub(super) fn add(report: &mut Report, w: &World, failovers: &Failovers) {
     let mut all = explain::analyse(w, failovers);
@@ -44,7 +44,7 @@ pub(super) fn add_replica_assignments(report: &mut Report, w: &World) {
     report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
 }
 
-pub(crate) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
+pub fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {
     let rules = failover.rules(&w.trace, &w.plan);
     failover.mechanisms.iter().map(|mechanism| mechanism.text_by(&w.names, &rules)).collect()
 }

@@ -1,7 +1,7 @@
 //! The details of a failover that are the same in a cluster and with sentinels.
 
-use crate::analysis::explain::recap::Recap;
-use crate::support::report::{Column, Report, Table};
+use crate::explain::recap::Recap;
+use support::{Column, Report, Table};
 
 /// The number of failovers up to which `-v` explains each one.
 pub(super) const MAX_IN_DETAIL: usize = 20;

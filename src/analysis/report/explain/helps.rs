@@ -1,13 +1,12 @@
 //! The table of the changes that were tried on the run.
 
-use crate::analysis::hindsight::words::{amount_text, comparison, drawback_sentences};
-use crate::analysis::hindsight::words::{figures, gain_text, hidden_gap};
-use crate::analysis::hindsight::{Change, Help, Hindsight};
-use crate::support::files::shell_quote;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::hindsight::words::{amount_text, comparison, drawback_sentences};
+use crate::hindsight::words::{figures, gain_text, hidden_gap};
+use crate::hindsight::{Change, Help, Hindsight};
 use engine::base::tr;
 use engine::rerun::gain::is_reduced;
 use engine::rerun::{Amount, Evidence, HarmKind, Rerun};
+use support::{Cell, Column, Report, Table, Tone, counted, shell_quote};
 
 /// Settings share a cell up to this width.
 const MAX_CHANGE_WIDTH: usize = 36;

@@ -13,15 +13,15 @@ pub(crate) mod report;
 pub(crate) mod reruns;
 mod sentinel;
 
-use crate::analysis::story::ending::Ending;
-use crate::scenario::Scenario;
-use crate::support::report::Detail;
+use crate::story::ending::Ending;
 use engine::check::Outcome;
 use engine::world::World;
 use plan::Rehearsed;
 use reruns::Reruns;
+use scenario::Scenario;
+use support::Detail;
 
-pub(crate) struct ExplainedRun<'a> {
+pub struct ExplainedRun<'a> {
     pub scenario: &'a Scenario,
     pub outcome: &'a Outcome,
     pub world: &'a World,
@@ -37,7 +37,7 @@ pub(crate) struct ExplainedRun<'a> {
 
 /// The reruns and the plan, as far as the output needs them and Ctrl-C has let them finish.
 #[derive(Default)]
-pub(crate) struct Investigation {
+pub struct Investigation {
     pub reruns: Option<Reruns>,
     pub rehearsed: Option<Rehearsed>,
     pub is_complete: bool,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::explain::recap::Recap;
-use crate::support::report::{Column, Table, percent};
+use crate::explain::recap::Recap;
 use engine::base::{Dur, tr};
 use engine::trace::phase::Phase;
+use support::{Column, Table, percent};
 
 /// Says what took the longest in the outage of a failover.
 pub(super) fn share_sentence(recap: &Recap) -> Option<String> {

@@ -2,20 +2,19 @@
 
 use std::path::Path;
 
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::{Advice, Case};
-use crate::analysis::story::ending::Ending;
-use crate::support::files::shell_quote;
-use crate::support::report::Report;
+use crate::advice::directory::Directory;
+use crate::advice::{Advice, Case};
+use crate::story::ending::Ending;
 use engine::base::tr;
+use support::{Report, shell_quote};
 
-pub(crate) struct Rehearsed {
+pub struct Rehearsed {
     pub case: Case,
     pub advice: Advice,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PlanSize {
+pub enum PlanSize {
     Steps,
     Sentence,
 }
@@ -48,7 +47,7 @@ impl Rehearsed {
 }
 
 /// Says how to watch a saved rehearsal.
-pub(crate) fn add_saved(report: &mut Report, path: &Path) {
+pub fn add_saved(report: &mut Report, path: &Path) {
     report.text(tr!("Saved the plan. Watch it:", "演练已保存。观看它："));
     report.command(format!("slotscope play {}", shell_quote(&path.to_string_lossy())));
 }

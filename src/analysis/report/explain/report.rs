@@ -3,14 +3,14 @@
 use super::answer::{self, StorySize};
 use super::plan::PlanSize;
 use super::{ExplainedRun, Investigation, cluster, helps, sentinel};
-use crate::analysis::explain::operations::unfinished;
-use crate::analysis::explain::summary::Summary;
-use crate::analysis::report::MAX_LINES;
-use crate::analysis::report::notes::{self, add_mishaps};
-use crate::support::report::{Report, Tone};
+use crate::explain::operations::unfinished;
+use crate::explain::summary::Summary;
+use crate::report::MAX_LINES;
+use crate::report::notes::{self, add_mishaps};
 use engine::base::tr;
 use engine::check::first_rejection;
 use engine::world::World;
+use support::{Report, Tone};
 
 /// The lines that the story should leave for a table with two changes, and for the last line.
 const ROOM_FOR_RERUNS: usize = 13;
@@ -18,7 +18,7 @@ const ROOM_FOR_RERUNS: usize = 13;
 const LEAST_ROOM: usize = 8;
 
 /// Returns the part that needs no further runs.
-pub(crate) fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
+pub fn story(run: &ExplainedRun<'_>, summary: &Summary) -> Report {
     let mut story = lay_out_story(run, summary, StorySize::Full);
     if story.is_verbose() {
         return story;
@@ -78,7 +78,7 @@ fn add_quick_return(report: &mut Report, w: &World, summary: &Summary) {
 }
 
 /// Returns the story, followed by what further runs have found.
-pub(crate) fn with_findings(
+pub fn with_findings(
     run: &ExplainedRun<'_>,
     summary: &Summary,
     found: &Investigation,

@@ -3,18 +3,18 @@
 
 use std::mem::discriminant;
 
-use crate::analysis::explain::causes::{Causes, describe_faults, has_one_fault};
-use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
-use crate::analysis::hindsight::Hindsight;
-use crate::analysis::report::DEFAULT_BUDGET;
-use crate::support::report::{Column, Report, Table, abbreviated_names, counted};
+use crate::explain::causes::{Causes, describe_faults, has_one_fault};
+use crate::explain::sentinel::NO_NEW_CLIENTS;
+use crate::hindsight::Hindsight;
+use crate::report::DEFAULT_BUDGET;
 use engine::base::{Dur, listed, tr};
 use engine::rerun::HarmKind;
 use engine::rerun::readiness::{Readiness, Victim};
 use engine::service::Availability;
 use engine::world::World;
+use support::{Column, Report, Table, abbreviated_names, counted};
 
-pub(crate) struct Reruns {
+pub struct Reruns {
     /// `None` if the budget was too small.
     pub causes: Option<Causes>,
     pub hindsight: Option<Hindsight>,
@@ -154,7 +154,7 @@ fn harm_noun(kind: HarmKind, availability: &Availability) -> String {
     }
 }
 
-pub(crate) fn victim_name(w: &World, victim: &Victim) -> String {
+pub fn victim_name(w: &World, victim: &Victim) -> String {
     match victim {
         Victim::Master(node) => w.names.host_name(*node).into(),
         Victim::Host(name) => format!("host:{name}"),

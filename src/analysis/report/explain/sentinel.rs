@@ -1,13 +1,13 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::analysis::account::failovers::{Failovers, TracedRun};
-use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::sentinel::{Attempt, Clock, Outcome, analyse};
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::account::failovers::{Failovers, TracedRun};
+use crate::explain::recap::Recap;
+use crate::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use engine::base::{Dur, SimTime, tr};
 use engine::redis::Addr;
 use engine::world::World;
+use support::{Cell, Column, Report, Table, Tone, counted};
 
 /// The width of a timer's bar, in columns.
 const BAR_WIDTH: u64 = 20;

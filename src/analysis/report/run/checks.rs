@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::scenario::mixed_cluster::MixedCluster;
-use crate::support::report::{Column, Report, Table, Tone, counted, result_cell};
 use engine::base::tr;
 use engine::check::{InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict, Violation};
 use engine::world::World;
+use scenario::MixedCluster;
+use support::{Column, Report, Table, Tone, counted, result_cell};
 
 /// The number of failures that are described without `-v`.
 const MAX_FAILURES: usize = 3;
 
 /// Turns the scenario's expectations that were not met into a note, and returns it.
-pub(crate) fn excuse_expectations(outcome: &mut Outcome) -> Option<String> {
+pub fn excuse_expectations(outcome: &mut Outcome) -> Option<String> {
     let unmet = Vec::from_iter(outcome.verdicts.extract_if(.., |v| !v.ok && is_expectation(v)));
     let first = unmet.first()?;
     Some(tr!(

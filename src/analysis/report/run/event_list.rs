@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::trace::text::{Topic, headline_in};
 use engine::trace::{Event, Fact, HostId, Level, NodeId};
 use engine::world::World;
+use support::{Cell, Column, Report, Table, Tone, counted};
 
 /// Moves of slots within this time of each other belong to one migration.
 const MERGE_WINDOW: Dur = Dur::secs(1);

@@ -5,5 +5,5 @@ mod event_list;
 mod report;
 mod writes;
 
-pub(crate) use checks::excuse_expectations;
-pub(crate) use report::{RunOptions, describe, verdict};
+pub use checks::excuse_expectations;
+pub use report::{RunOptions, describe, verdict};

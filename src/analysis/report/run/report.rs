@@ -1,23 +1,22 @@
 //! The report of a run: its verdict, its story, its writes and its checks.
 
-use crate::analysis::story::RunStory;
-use crate::analysis::story::ending::Ending;
+use crate::story::RunStory;
+use crate::story::ending::Ending;
 use std::collections::BTreeMap;
 
 use super::{checks, event_list, writes::Writes};
-use crate::analysis::explain::experience::Experience;
-use crate::analysis::explain::operations::unfinished;
-use crate::analysis::explain::summary::Summary;
-use crate::analysis::report::notes::{add_mishaps, add_misses, add_notes, title};
-use crate::analysis::report::{MAX_LINES, causes, outages};
-use crate::scenario::{Scenario, mixed_cluster::MixedCluster};
-use crate::support::report::abbreviated_names;
-use crate::support::report::{DEFAULT_WIDTH, Detail, Report, Table, Tone, counted, wrap};
+use crate::explain::experience::Experience;
+use crate::explain::operations::unfinished;
+use crate::explain::summary::Summary;
+use crate::report::notes::{add_mishaps, add_misses, add_notes, title};
+use crate::report::{MAX_LINES, causes, outages};
 use engine::base::{Lang, tr};
 use engine::check::Outcome;
 use engine::trace::MODEL;
 use engine::world::probe::health::Overall;
 use engine::world::{World, unsimulated};
+use scenario::{MixedCluster, Scenario};
+use support::{DEFAULT_WIDTH, Detail, Report, Table, Tone, abbreviated_names, counted};
 
 /// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
@@ -44,7 +43,7 @@ enum Layout {
 
 /// What the command line adds to a report.
 #[derive(Clone, Copy)]
-pub(crate) struct RunOptions<'a> {
+pub struct RunOptions<'a> {
     pub detail: Detail,
     /// The arguments with which another command repeats the run.
     pub arguments: &'a str,
@@ -64,7 +63,7 @@ struct RunReport<'a> {
 }
 
 /// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
-pub(crate) fn describe(scenario: &Scenario, outcome: &Outcome, options: RunOptions<'_>) -> Report {
+pub fn describe(scenario: &Scenario, outcome: &Outcome, options: RunOptions<'_>) -> Report {
     let world = &outcome.world;
     let ending = Ending::of_run(outcome);
     let summary = &ending.summary();
@@ -86,7 +85,7 @@ pub(crate) fn describe(scenario: &Scenario, outcome: &Outcome, options: RunOptio
 }
 
 /// Says in a few sentences what happened.
-pub(crate) fn verdict(outcome: &Outcome) -> String {
+pub fn verdict(outcome: &Outcome) -> String {
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
     join_verdict(&outcome.world, &ending, &summary, &Writes::of(&outcome.world, &summary.account))
@@ -230,7 +229,7 @@ impl RunReport<'_> {
         let dormant = self.scenario.dormant_settings();
         let others = [&dormant, &failure, &caveat, &unfinished];
         let texts = [&title, &verdict].into_iter().chain(others.into_iter().flatten());
-        let lines: usize = texts.map(|text| wrap::wrap(text, DEFAULT_WIDTH).len()).sum();
+        let lines: usize = texts.map(|text| support::wrap(text, DEFAULT_WIDTH).len()).sum();
         // The title moves below the verdict if it would push the verdict too far down.
         let title_fits_above = lines <= VERDICT_LINES;
         let has_spare_line = lines < VERDICT_LINES;
@@ -312,7 +311,7 @@ impl RunReport<'_> {
         };
         let lead = tr!("All events: -v. {purpose}: ", "全部事件：-v。{purpose}：");
         let command = format!("slotscope {command} {}", self.options.arguments);
-        if wrap::width(&lead) + wrap::width(&command) <= DEFAULT_WIDTH {
+        if support::width(&lead) + support::width(&command) <= DEFAULT_WIDTH {
             report.aside(lead + &command);
         } else {
             report.aside(lead);

@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 
-use crate::analysis::account::Account;
-use crate::support::report::{Column, Report, Table, counted, grouped};
+use crate::account::Account;
 use engine::base::{Dur, Localized, localized, tr};
 use engine::check::Ledger;
 use engine::check::recovery::{Recovery, recovery};
 use engine::world::World;
+use support::{Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
 const MAX_CLIENTS: usize = 3;

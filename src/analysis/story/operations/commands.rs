@@ -1,14 +1,14 @@
 //! The lines of a story about what the operator types, and what comes of it.
 
 use super::{NodeEvent, NodeEventKind, Operation as Line, describe_node_events};
-use crate::analysis::account::operations::{Failure, Operation, OperationKind, Operations};
-use crate::analysis::account::operations::{Progress, Reply, Request};
-use crate::analysis::explain::causes::shorten_command;
-use crate::analysis::explain::operations::{moved_slots, name, quoted, reason};
-use crate::analysis::story::Rank;
-use crate::support::report::counted;
+use crate::account::operations::{Failure, Operation, OperationKind, Operations};
+use crate::account::operations::{Progress, Reply, Request};
+use crate::explain::causes::shorten_command;
+use crate::explain::operations::{moved_slots, name, quoted, reason};
+use crate::story::Rank;
 use engine::base::{SimTime, tr};
 use engine::world::World;
+use support::counted;
 
 /// Longer replies are left to `-v`, unless they are errors.
 const MAX_REPLY_BYTES: usize = 20;

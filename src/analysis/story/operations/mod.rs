@@ -8,8 +8,8 @@ use std::mem::discriminant;
 
 use super::Rank;
 use super::routines::origin;
-use crate::analysis::account::operations::Operations;
-use crate::analysis::explain::recap::{KeyMoment, Recap};
+use crate::account::operations::Operations;
+use crate::explain::recap::{KeyMoment, Recap};
 use commands::command_lines;
 use engine::base::{Dur, Id as _, Lang, SimTime, tr};
 use engine::trace::text::{Topic, headline_in};
@@ -111,7 +111,7 @@ fn key_moment(operation: Operation) -> KeyMoment {
 }
 
 /// Returns the end of a failover in one line, if a replica was promoted.
-pub(crate) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
+pub fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
     let at = recap.milestones.promoted?;
     let replacement = recap.replacement()?;
     let text = match recap.outage.filter(|outage| outage.is_over) {
@@ -125,7 +125,7 @@ pub(crate) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
 }
 
 /// Describes the faults and repairs among the events.
-pub(crate) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
+pub fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
     fault_operations(w, events).into_iter().map(key_moment).collect()
 }
 
@@ -221,7 +221,7 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<NodeEvent> {
 }
 
 /// Describes the delays that have been set so far. The trace has no events for them.
-pub(crate) fn delays(w: &World) -> Vec<KeyMoment> {
+pub fn delays(w: &World) -> Vec<KeyMoment> {
     delay_operations(w).into_iter().map(key_moment).collect()
 }
 

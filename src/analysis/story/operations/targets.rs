@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::explain::outage::names;
-use crate::support::report::abbreviated_names;
+use crate::explain::outage::names;
 use engine::base::{SimTime, tr};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::routine::{Group, Selector};
+use support::abbreviated_names;
 
 /// Names the hosts of a fault, with their place if a selector such as `any zone` chose it.
 pub(super) fn target_names(w: &World, at: SimTime, hosts: &[HostId]) -> String {

@@ -3,11 +3,7 @@
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
-use crate::analysis::account::Account;
-use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::summary::Lost;
-use crate::analysis::explain::{self, Ballot, ChainLink, Failover};
-use crate::analysis::report::explain::cluster::mechanisms;
+use analysis::{Account, Ballot, ChainLink, Failover, Lost, Recap, mechanisms};
 use engine::service::Service;
 use engine::trace::text::{denied, headline};
 use engine::world::World;
@@ -102,7 +98,7 @@ impl<'a> ClusterJson<'a> {
     /// `outlook` is the simulated forecast and plan, in sentences.
     pub fn of(w: &'a World, account: &Account, outlook: &[String]) -> Self {
         let (failovers, recaps): (Vec<Failover>, Vec<Recap>) =
-            explain::analyse(w, &account.failovers).into_iter().unzip();
+            analysis::analyse(w, &account.failovers).into_iter().unzip();
         let mut json = ClusterJson { failovers: Vec::new(), unserved: Vec::new() };
         for (failover, mut recap) in failovers.iter().zip(recaps) {
             recap.link_to(w, &account.availability);
@@ -191,7 +187,7 @@ fn hindrances(failover: &Failover, w: &World, outlook: &[String]) -> Vec<String>
     if failover.winner.is_some() {
         return Vec::new();
     }
-    match explain::lost_master(w, failover.victim, Some(failover.victim_node)) {
+    match analysis::lost_master(w, failover.victim, Some(failover.victim_node)) {
         Some(lost) => [&lost.reasons(), outlook].concat(),
         None if failover.milestones.is_planned() => vec!["the command was not completed".into()],
         None => vec!["it is back when the run ends".into()],

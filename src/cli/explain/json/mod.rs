@@ -2,12 +2,9 @@
 
 use serde::Serialize;
 
-use crate::analysis::advice::json::{AdviceJson, DiagnosisJson};
-use crate::analysis::explain::ExplainedPhase;
-use crate::analysis::explain::episodes::Blame;
-use crate::analysis::report::explain::{ExplainedRun, Investigation};
 use crate::cli::causes::LossJson;
 use crate::cli::service_json::ServiceJson;
+use analysis::{AdviceJson, Blame, DiagnosisJson, ExplainedPhase, ExplainedRun, Investigation};
 use cluster::ClusterJson;
 use engine::base::SimTime;
 use reruns::RerunsJson;

@@ -2,12 +2,9 @@
 
 use serde::Serialize;
 
-use crate::analysis::explain::causes::Causes;
-use crate::analysis::hindsight::words::{drawback_sentences, gain_text};
-use crate::analysis::hindsight::{Change, Hindsight};
-use crate::analysis::report::explain::reruns::{Reruns, victim_name};
 use crate::cli::causes::FaultJson;
 use crate::cli::json::ms;
+use analysis::{Causes, Change, Hindsight, Reruns, drawback_sentences, gain_text, victim_name};
 use engine::base::Dur;
 use engine::rerun::readiness::{Readiness, Victim};
 use engine::rerun::{Evidence, Harm, HarmKind};

@@ -5,12 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
-use crate::analysis::account::failovers::{Failovers, TracedRun};
-use crate::analysis::explain::recap::Recap;
-use crate::analysis::explain::sentinel::{
-    self, Attempt, Clock, Placement, Row, Vote, placements_now,
-};
-use crate::analysis::report::DEFAULT_BUDGET;
+use analysis::sentinel::{self, Attempt, Clock, Placement, Row, Vote, placements_now};
+use analysis::{DEFAULT_BUDGET, Failovers, Recap, TracedRun};
 use engine::base::Dur;
 use engine::rerun::{Budget, OneByOne};
 use engine::trace::text::headline;

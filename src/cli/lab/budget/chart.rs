@@ -2,10 +2,9 @@
 
 use super::BudgetReport;
 use super::verdict::{failover_rate_text, timeout_text};
-use crate::lab::report::Scale;
-use crate::lab::report::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
-use crate::support::report::counted;
 use engine::base::tr;
+use lab::{Axis, Chart, Estimate, Guide, Line, Lines, Plot, Scale};
+use support::counted;
 
 impl BudgetReport<'_> {
     fn line(&self, name: String, quantile: f64) -> Line {

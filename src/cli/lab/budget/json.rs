@@ -6,10 +6,8 @@ use serde::Serialize;
 
 use super::BudgetReport;
 use crate::cli::lab::QuantilesJson;
-use crate::lab::bounds::Sample;
-use crate::lab::budget::MeasuredCost;
-use crate::lab::budget::search::Interruption;
 use engine::base::Dur;
+use lab::{Interruption, MeasuredCost, Sample};
 
 impl BudgetReport<'_> {
     pub(super) fn json(&self) -> BudgetJson {

@@ -6,7 +6,6 @@ mod json;
 mod report;
 mod verdict;
 
-use crate::scenario::versions::{deployment_summary, version_names};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -17,18 +16,15 @@ use crate::cli::exit::{Exit, finish};
 use crate::cli::options::{Format, parse_milliseconds};
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
-use crate::cli::progress::{Threads, format_progress};
+use crate::cli::progress::{Threads, format_progress, new_job};
 use crate::cli::servers::ServerOptions;
 use crate::cli::signature::{Signed, origin};
-use crate::lab::budget::Trials;
-use crate::lab::budget::search::{Interruption, TimeoutSearch};
-use crate::lab::budget::{
-    Detector, Goal, MeasuredCost, Pauses, TIMEOUTS, add_missing_fault, best_candidate,
-};
-use crate::scenario::Directives;
-use crate::scenario::vary::{SUSPECT_AFTER, Setting, effect};
-use crate::support::job::Job;
 use engine::base::{Dur, Error, Lang, error, text, tr};
+use lab::{
+    Detector, Goal, Interruption, MeasuredCost, Pauses, TIMEOUTS, TimeoutSearch, Trials,
+    add_missing_fault, best_candidate,
+};
+use scenario::{Directives, SUSPECT_AFTER, Setting, deployment_summary, effect, version_names};
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -174,7 +170,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
         trials: Trials { count: args.trials, first_seed: args.seed },
         goal: args.goal(),
     };
-    let job = Job::new(0, &tr!("trials", "次试验"));
+    let job = new_job(0, &tr!("trials", "次试验"));
     let (measured, stopped) = search.run(&job)?;
     job.bar.finish_and_clear();
     if stopped.is_none() && !measured.iter().any(|m| m.has_result) {

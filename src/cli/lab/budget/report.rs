@@ -2,12 +2,10 @@
 
 use super::BudgetReport;
 use super::verdict::{failover_rate_text, outage_text, timeout_text};
-use crate::lab::bounds::Sample;
-use crate::lab::budget::{Detector, Goal, MeasuredCost, Pauses};
-use crate::lab::report::Scale;
-use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
 use engine::base::{Dur, tr};
 use engine::trace::phase::Phase;
+use lab::{Detector, Goal, MeasuredCost, Pauses, Sample, Scale};
+use support::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
 
 /// The number of timeouts that are listed without `-v`.
 const MAX_LISTED: usize = 10;

@@ -1,10 +1,9 @@
 //! Says which timeout to use, or why none is recommended.
 
 use super::BudgetReport;
-use crate::lab::budget::MeasuredCost;
-use crate::lab::report::Scale;
-use crate::support::report::counted;
 use engine::base::{Dur, Lang, tr};
+use lab::{MeasuredCost, Scale};
+use support::counted;
 
 impl BudgetReport<'_> {
     pub(super) fn verdict(&self) -> String {

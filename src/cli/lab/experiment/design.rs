@@ -5,14 +5,9 @@ use std::path::Path;
 
 use crate::cli::lab::LabArgs;
 use crate::cli::output;
-use crate::lab::experiment::{
-    Experiment, FORMAT, Identity, SCENARIO, SERVER, Sweep, VERSION_OPTION,
-};
-use crate::lab::metric::Metric;
-use crate::lab::remaining::share;
-use crate::lab::{releases, store};
-use crate::scenario::{Source, faults::FAULT, vary::Setting};
 use engine::base::{Error, error};
+use lab::{Experiment, FORMAT, Identity, Metric, SCENARIO, SERVER, Sweep, VERSION_OPTION, share};
+use scenario::{FAULT, Setting, Source};
 
 /// Returns the experiment and the metrics to report, or the first error in the options.
 pub(super) fn prepare(
@@ -22,7 +17,7 @@ pub(super) fn prepare(
     let options = &args.experiment;
     let mut experiment = design(args, sources)?;
     // An experiment that has begun goes on with the settings that its release accepted.
-    if options.out.as_deref().and_then(store::sweeps_of).is_none() {
+    if options.out.as_deref().and_then(lab::sweeps_of).is_none() {
         experiment.check_settings()?;
     }
     options.outputs.check(&experiment.grid)?;
@@ -35,7 +30,7 @@ pub(super) fn prepare(
         experiment.grid.identity.precision = Some((metric.name(), precision.clone()));
     }
     // The report begins with these.
-    let unknown = releases::unknown(&experiment.grid, &experiment.provenance());
+    let unknown = lab::unknown_releases(&experiment.grid, &experiment.provenance());
     let reported = Vec::from_iter(unknown.iter().filter_map(|version| version.caveat()));
     for note in experiment.notes() {
         if !reported.iter().any(|it| it == note) {
@@ -55,7 +50,7 @@ fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
         sweeps.insert(0, scenario_sweep(&sources)?);
     }
     let has_upgrade = |source: &Source| {
-        crate::scenario::vary::vary(source, &options.overrides.set, options.servers.directives())
+        scenario::vary(source, &options.overrides.set, options.servers.directives())
             .is_ok_and(|scenario| scenario.plan.has_upgrade())
     };
     let is_upgrade = options.servers.paths.len() > 1 && sources.iter().any(has_upgrade);
@@ -82,7 +77,7 @@ fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
     // of its release, which may have had none.
     let mut faults = experiment.sweep_of_faults();
     if faults.is_some()
-        && let Some(saved) = options.out.as_deref().and_then(store::sweeps_of)
+        && let Some(saved) = options.out.as_deref().and_then(lab::sweeps_of)
     {
         faults = saved.into_iter().find(|sweep| sweep.key == FAULT);
     }
@@ -99,7 +94,7 @@ fn precision_metric(metrics: &[Metric], folder: Option<&Path>) -> Metric {
     let metric = metrics.first().cloned().unwrap_or(Metric::Outage);
     match metric {
         Metric::Outage | Metric::FirstWrite => {
-            folder.and_then(store::earlier_precision_metric).unwrap_or(metric)
+            folder.and_then(lab::earlier_precision_metric).unwrap_or(metric)
         }
         _ => metric,
     }

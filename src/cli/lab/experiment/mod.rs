@@ -5,7 +5,7 @@ pub(super) mod repeat;
 mod trials;
 
 use crate::cli::options::LabFormat;
-use crate::support::job::Job;
+use crate::cli::progress::{new_job, onlooker};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -16,15 +16,12 @@ use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::servers::ServerOptions;
-use crate::lab::experiment::{Experiment, Shard, Sweep};
-use crate::lab::metric::Metric;
-use crate::lab::remaining::Progress;
-use crate::lab::report::course::{self, Course};
-use crate::lab::report::{rows::TrialRow, verdict};
-use crate::lab::store::{self, Store};
-use crate::scenario::Source;
 use design::prepare;
 use engine::base::{Dur, Error, error, text, tr};
+use lab::course::{self, Course};
+use lab::rows::TrialRow;
+use lab::{Experiment, Metric, Progress, Shard, Store, Sweep, verdict};
+use scenario::Source;
 use trials::{logs_in_existing_folders, resume_help, run_trials};
 
 #[derive(clap::Args, Debug)]
@@ -117,7 +114,7 @@ impl ExperimentArgs {
 pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, Error> {
     let options = &args.experiment;
     if let Some(dir) = &options.out
-        && store::restore_built_in_scenarios(dir, &mut sources)
+        && lab::restore_built_in_scenarios(dir, &mut sources)
     {
         output::note(tr!(
             "the built-in scenario has changed since this experiment began, so its earlier text is used",
@@ -211,8 +208,8 @@ fn courses(experiment: &Experiment, rows: &[TrialRow], lengths: &[Vec<Dur>]) -> 
     if !rows.iter().any(|row| Metric::FailedShare.is_positive(&row.metrics)) {
         return Vec::new();
     }
-    let job = Job::new(0, &tr!("trials", "次试验"));
-    let courses = course::repeat(experiment, lengths, || job.onlooker());
+    let job = new_job(0, &tr!("trials", "次试验"));
+    let courses = course::repeat(experiment, lengths, || onlooker(&job));
     job.bar.finish_and_clear();
     courses
 }
@@ -228,7 +225,7 @@ fn check_outputs(
         .outputs
         .destinations(folder)
         .folder("--out", options.out.as_deref())
-        .reserve("--out", options.out.as_deref(), store::file_names(shard))
+        .reserve("--out", options.out.as_deref(), lab::file_names(shard))
         .logs(options.log.as_deref(), logs)
         .check()?;
     if shard.of > 1 && (options.outputs.fail_if_worse || !options.outputs.gate.is_empty()) {

@@ -1,6 +1,5 @@
 //! `slotscope lab DIR`: runs a stored experiment again, and compares the trials.
 
-use crate::lab::runner::changed_trials;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -9,20 +8,19 @@ use crate::cli::exit::Exit;
 use crate::cli::lab::outputs::Finished;
 use crate::cli::lab::{LabArgs, no_trials_error};
 use crate::cli::output;
-use crate::lab::earlier_rules::release_with;
-use crate::lab::experiment::{Experiment, Grid, Shard};
-use crate::lab::provenance::{MODEL, Provenance};
-use crate::lab::remaining::Progress;
-use crate::lab::report::{changes::changed_figures, rows::TrialRow, verdict::trials};
-use crate::lab::{restored, store};
-use crate::support::files::path_error;
-use crate::support::report::grouped;
 use engine::base::{Bilingual, Error, error, text, tr};
+use lab::rows::TrialRow;
+use lab::verdict::trials;
+use lab::{
+    Experiment, Grid, MODEL, Progress, Provenance, Shard, changed_figures, changed_trials,
+    release_with,
+};
+use support::{grouped, path_error};
 
 pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, Error> {
     check_options(args)?;
     let outputs = &args.experiment.outputs;
-    let stored = store::merge(&[dir.into()])?;
+    let stored = lab::merge(&[dir.into()])?;
     if stored.rows.is_empty() {
         return Err(no_trials_error());
     }
@@ -117,6 +115,6 @@ fn rebuild(args: &LabArgs, provenance: &Provenance) -> Result<Experiment, Error>
     }
     let scratch = tempfile::tempdir().map_err(|e| path_error(&std::env::temp_dir(), &e))?;
     let grid = Grid::new(provenance.identity.clone())?;
-    let sources = restored::sources(provenance, &grid, scratch.path())?;
+    let sources = lab::restored_sources(provenance, &grid, scratch.path())?;
     Experiment::of(sources, grid.identity, &programs)
 }

@@ -1,16 +1,14 @@
 //! Shows the progress of an experiment, and writes its trials and logs where the options say.
 
-use crate::lab::runner::TrialRunner;
-use crate::support::job::Job;
 use std::path::{Path, PathBuf};
 
 use crate::cli::destinations::{add_logs, log_name};
+use crate::cli::progress::{new_job, onlooker};
 use crate::cli::{output, servers};
-use crate::lab::experiment::{Experiment, Grid, Shard};
-use crate::lab::report::rows::TrialRow;
-use crate::lab::store::Store;
 use engine::base::{Dur, Error, tr};
 use engine::world::World;
+use lab::rows::TrialRow;
+use lab::{Experiment, Grid, Shard, Store, TrialRunner};
 
 /// Adds the remaining trials to `rows`. Returns, for each point, the lengths of the new trials that
 /// can be drawn.
@@ -32,8 +30,8 @@ pub(super) fn run_trials(
         }
         store.map_or(Ok(()), |store| store.add(row))
     };
-    let job = &Job::new(0, &tr!("trials", "次试验"));
-    let runner = TrialRunner { experiment, shard, job, onlooker: &|| job.onlooker(), keep: &keep };
+    let job = &new_job(0, &tr!("trials", "次试验"));
+    let runner = TrialRunner { experiment, shard, job, onlooker: &|| onlooker(job), keep: &keep };
     let new = runner.run(rows)?;
     job.bar.finish_and_clear();
     if let Some(mishap) = new.mishap {

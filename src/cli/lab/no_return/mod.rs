@@ -2,7 +2,6 @@
 
 mod report;
 
-use crate::support::job::Job;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -15,18 +14,17 @@ use crate::cli::notes::note_ignored_directives;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
-use crate::cli::progress::format_progress;
+use crate::cli::progress::{format_progress, new_job};
 use crate::cli::signature::{Signed, origin};
-use crate::lab::no_return::{
-    Answer, Ending, Examined, Question, UnfinishedAt, examine_runs_of_length, turning_events,
-};
-use crate::lab::report::odds;
-use crate::lab::report::verdict::recovery_warning;
-use crate::scenario::Directives;
-use crate::support::report::counted;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, tr};
+use lab::verdict::recovery_warning;
+use lab::{
+    Answer, Ending, Examined, Question, UnfinishedAt, examine_runs_of_length, odds, turning_events,
+};
 use report::Odds;
+use scenario::Directives;
+use support::counted;
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -131,7 +129,7 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
         moments: args.points,
     };
     let planned = u64::from(args.points) * u64::from(args.branches);
-    let job = Job::new(planned, &tr!("branches", "个分支"));
+    let job = new_job(planned, &tr!("branches", "个分支"));
     let examine = || examine_runs_of_length(&question, length, &|n| job.advance(n));
     let examined = unless_interrupted(examine).unwrap_or(Ok(None));
     let done = format_progress(job.bar.position().min(planned), planned);

@@ -1,15 +1,14 @@
 //! The report of `lab no-return`: when the outcome became certain, and how its odds changed.
 
 use super::NoReturnArgs;
-use crate::lab::no_return::{
-    Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Operator, Question, UnfinishedAt,
-};
-use crate::lab::report::Scale;
-use crate::lab::steps::{is_fault, step_in_words};
-use crate::scenario::Source;
-use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, percent};
 use engine::base::{Dur, Lang, tr};
 use engine::check::Violation;
+use lab::{
+    Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Operator, Question, Scale, UnfinishedAt,
+    is_fault, step_in_words,
+};
+use scenario::Source;
+use support::{Cell, Column, Report, Table, Tone, bar, counted, percent};
 
 /// The width of a bar that represents 100%.
 const BAR_WIDTH: usize = 20;

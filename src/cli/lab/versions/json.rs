@@ -4,8 +4,7 @@ use serde::Serialize;
 
 use super::VersionComparison;
 use crate::cli::lab::QuantilesJson;
-use crate::lab::versions::Cause;
-use crate::lab::versions::comparison::VersionRow;
+use lab::{Cause, VersionRow};
 
 impl VersionComparison<'_> {
     pub(super) fn json(&self) -> ComparisonJson<'_> {

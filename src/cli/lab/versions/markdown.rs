@@ -4,9 +4,8 @@ use std::io::{self, Write};
 
 use super::VersionComparison;
 use super::case::rule_doc;
-use crate::lab::versions::Cause;
-use crate::lab::versions::comparison::VersionRow;
-use crate::lab::{bounds, releases};
+use super::case::{case_name, no_failover_remarks};
+use lab::{Cause, VersionRow};
 
 impl VersionComparison<'_> {
     pub(super) fn markdown(&self, out: &mut impl Write) -> io::Result<()> {
@@ -19,7 +18,7 @@ impl VersionComparison<'_> {
             "elections",
             "messages/s",
         ];
-        if let Some(text) = releases::no_verdict(&releases::unknown_among(&self.args.versions)) {
+        if let Some(text) = lab::no_verdict(&lab::unknown_releases_among(&self.args.versions)) {
             writeln!(out, "**{text}**\n")?;
         }
         writeln!(out, "{} runs of each version.", self.args.trials)?;
@@ -28,14 +27,14 @@ impl VersionComparison<'_> {
         }
         for case in &self.cases {
             writeln!(out)?;
-            if let Some(name) = case.name() {
+            if let Some(name) = case_name(case) {
                 writeln!(out, "**{name}**\n")?;
             }
             writeln!(out, "| {} |\n|{}", COLUMNS.join(" | "), " --- |".repeat(COLUMNS.len()))?;
             for row in &case.rows {
                 writeln!(out, "| {} |", markdown_cells(row).join(" | "))?;
             }
-            for remark in case.no_failover_remarks(self.args.trials) {
+            for remark in no_failover_remarks(case, self.args.trials) {
                 writeln!(out, "\n{remark}")?;
             }
             if case.rows.iter().any(VersionRow::has_causes) {
@@ -55,7 +54,7 @@ impl VersionComparison<'_> {
 }
 
 fn markdown_cells(row: &VersionRow) -> [String; 7] {
-    let cell = |value: Option<bounds::Value>, decimals: usize| {
+    let cell = |value: Option<lab::Value>, decimals: usize| {
         value.map_or("-".into(), |value| format!("{}{:.decimals$}", value.prefix(), value.low()))
     };
     [

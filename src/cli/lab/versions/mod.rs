@@ -18,19 +18,16 @@ use crate::cli::notes::note_ignored_directives;
 use crate::cli::options::parse_version;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
-use crate::cli::progress::Threads;
+use crate::cli::progress::{Threads, new_job};
 use crate::cli::signature::{Signed, origin};
-use crate::lab::report::verdict::recovery_warning;
-use crate::lab::versions::comparison::{KilledCase, VersionTrials};
-use crate::lab::{budget::Trials, releases};
-use crate::scenario::vary::Setting;
-use crate::scenario::vary::effect::{self, Servers};
-use crate::scenario::{Directives, Scenario};
-use crate::support::job::Job;
-use crate::support::report::counted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::check::recovery::RunLength;
 use engine::redis::rules::{Version, rule};
+use lab::verdict::recovery_warning;
+use lab::{KilledCase, Trials, VersionTrials};
+use scenario::effect::{self, Servers};
+use scenario::{Directives, Scenario, Setting};
+use support::counted;
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -202,7 +199,7 @@ fn compare<'a>(
         trials: Trials { count: args.trials, first_seed: args.seed },
         length,
     };
-    let job = Job::new(0, &tr!("trials", "次试验"));
+    let job = new_job(0, &tr!("trials", "次试验"));
     let cases = trials.run(&job)?;
     job.bar.finish_and_clear();
     let is_stopped = job.is_stopped();
@@ -211,7 +208,7 @@ fn compare<'a>(
         _ => Vec::new(),
     };
     let title = scenario.title_in(Lang::current());
-    let unknown_rules = releases::no_verdict(&releases::unknown_among(args.compared()));
+    let unknown_rules = lab::no_verdict(&lab::unknown_releases_among(args.compared()));
     Ok(VersionComparison { args, title, cases, unknown_rules, harms, is_stopped })
 }
 

@@ -1,11 +1,11 @@
 //! The comparison of versions as a report and as a chart.
 
 use super::VersionComparison;
-use crate::lab::report::Scale;
-use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
-use crate::lab::versions::comparison::{KilledCase, VersionRow};
-use crate::support::report::{Report, Tone, counted};
+use super::case::{case_name, write_case};
+use super::verdict::{is_identical, verdict};
 use engine::base::{listed, tr};
+use lab::{Axis, Bar, Bars, Chart, Estimate, KilledCase, MAX_BARS, Plot, Scale, VersionRow};
+use support::{Report, Tone, counted};
 
 impl VersionComparison<'_> {
     /// Returns the case that the verdict and the chart are about.
@@ -27,11 +27,11 @@ impl VersionComparison<'_> {
         let mut sentences = self.harms.clone();
         // After a worse harm, "no difference in the outage" would read like an all-clear.
         let outages_differ = case.rows.iter().any(|row| row.change.is_some());
-        if sentences.is_empty() || outages_differ || case.is_identical() {
-            sentences.push(case.verdict());
+        if sentences.is_empty() || outages_differ || is_identical(case) {
+            sentences.push(verdict(case));
         }
         let verdict = sentences.join(&tr!(" ", ""));
-        match case.name() {
+        match case_name(case) {
             Some(name) => tr!("{name}. {verdict}", "{name}。{verdict}"),
             None => verdict,
         }
@@ -69,12 +69,12 @@ impl VersionComparison<'_> {
         report.blank();
         if report.is_verbose() {
             for case in &self.cases {
-                report.heading(case.name().unwrap_or_default());
-                case.write(report, self.args.trials);
+                report.heading(case_name(case).unwrap_or_default());
+                write_case(case, report, self.args.trials);
             }
             return;
         }
-        self.last_case().write(report, self.args.trials);
+        write_case(self.last_case(), report, self.args.trials);
         report.blank();
         let is_explained =
             |row: &VersionRow| row.change.is_some() && row.significant_effects().next().is_some();
@@ -88,7 +88,7 @@ impl VersionComparison<'_> {
                 "Each rule was switched back on its own, with the same seeds. Details: -v",
                 "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
             )
-        } else if self.unknown_rules.is_some() || self.last_case().is_identical() {
+        } else if self.unknown_rules.is_some() || is_identical(self.last_case()) {
             tr!("Details: -v", "细节：-v")
         } else {
             tr!(

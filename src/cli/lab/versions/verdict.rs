@@ -1,11 +1,9 @@
 //! Says in one sentence how the outages of the versions compare, for one value of `--killed`.
 
-use crate::lab::bounds;
-use crate::lab::report::Scale;
-use crate::lab::versions::comparison::{KilledCase, VersionRow};
-use crate::support::report::abbreviated_names;
 use engine::base::tr;
 use engine::redis::rules::Version;
+use lab::{KilledCase, Scale, VersionRow};
+use support::abbreviated_names;
 
 /// A version and its median outage.
 #[derive(Clone, Copy)]
@@ -14,29 +12,27 @@ struct MedianOutage {
     ms: f64,
 }
 
-impl KilledCase {
-    pub(super) fn verdict(&self) -> String {
-        if self.is_identical() {
-            let versions: Vec<String> = self.rows.iter().map(|row| row.version.name()).collect();
-            return tr!(
-                "The simulator runs {} identically here.",
-                "在这个场景中，{} 的模拟结果完全相同。",
-                abbreviated_names(&versions)
-            );
-        }
-        compare_medians(&self.rows)
+pub(super) fn verdict(case: &KilledCase) -> String {
+    if is_identical(case) {
+        let versions: Vec<String> = case.rows.iter().map(|row| row.version.name()).collect();
+        return tr!(
+            "The simulator runs {} identically here.",
+            "在这个场景中，{} 的模拟结果完全相同。",
+            abbreviated_names(&versions)
+        );
     }
+    compare_medians(&case.rows)
+}
 
-    /// Returns whether there are several versions, and no trial tells them apart.
-    pub(super) fn is_identical(&self) -> bool {
-        self.rows.len() > 1 && self.rows[1..].iter().all(|row| row.is_identical)
-    }
+/// Returns whether there are several versions, and no trial tells them apart.
+pub(super) fn is_identical(case: &KilledCase) -> bool {
+    case.rows.len() > 1 && case.rows[1..].iter().all(|row| row.is_identical)
 }
 
 fn compare_medians(rows: &[VersionRow]) -> String {
     let mut medians = Vec::new();
     for row in rows {
-        let Some(ms) = row.outage(0.5).and_then(bounds::Value::exact) else {
+        let Some(ms) = row.outage(0.5).and_then(lab::Value::exact) else {
             return tr!(
                 "The median outage is not known for every version.",
                 "有些版本的不可用时间中位数未知。"

@@ -8,12 +8,9 @@ use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
 use crate::cli::what_if::report::Interruption;
 use crate::cli::what_if::rows::CLASSES;
-use crate::operate::what_if::Class;
-use crate::operate::what_if::instance::Instances as _;
-use crate::operate::what_if::loopback::GuessedHosts;
-use crate::operate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
-use crate::operate::what_if::proof::Proof;
-use crate::operate::what_if::survey::Case;
+use operate::{
+    Case, Class, GuessedHosts, Instances as _, ProcedureJson, Proof, RehearsedProcedure, Rejection,
+};
 
 /// The report as JSON. The cases are serialised one by one, because there may be half a million.
 #[derive(Serialize)]

@@ -3,7 +3,6 @@
 mod json;
 mod summary;
 
-use crate::support::job::Job;
 use std::cmp::Reverse;
 use std::process::ExitCode;
 
@@ -14,13 +13,13 @@ use super::{NamedText, WhatIfArgs, partial, trouble};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::advice::cluster::{ClusterAdvice, find_advice, is_master_down};
-use crate::operate::what_if::evidence::Reading;
-use crate::operate::what_if::loss::{Kind, Unit};
-use crate::operate::what_if::survey::{Case, Losses, Survey};
-use crate::operate::what_if::trouble::Objection;
-use crate::operate::what_if::{Class, Layout};
 use engine::base::Error;
+use operate::trouble::Objection;
+use operate::{
+    Case, Class, ClusterAdvice, Kind, Layout, Losses, Reading, Survey, Unit, find_advice,
+    is_master_down,
+};
+use support::Job;
 
 struct ClusterFindings<'a> {
     args: &'a WhatIfArgs,

@@ -5,13 +5,9 @@ use crate::cli::what_if::repair::Repair;
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
-use crate::operate::what_if::instance::Instances as _;
-use crate::operate::what_if::loopback::GuessedHosts;
-use crate::operate::what_if::loss::Unit;
-use crate::operate::what_if::survey::{Case, MOST_NODES};
-use crate::operate::what_if::weakening::Weakening;
-use crate::support::report::{counted, grouped};
 use engine::base::{Dur, tr};
+use operate::{Case, GuessedHosts, Instances as _, MOST_NODES, Unit, Weakening};
+use support::{counted, grouped};
 
 impl ClusterFindings<'_> {
     pub(super) fn summary(&self) -> SurveySummary<'_> {

@@ -7,10 +7,7 @@ use crate::cli::what_if::already_down_note;
 use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
 use crate::cli::what_if::report::Interruption;
-use crate::operate::what_if::Class;
-use crate::operate::what_if::instance::Instances as _;
-use crate::operate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
-use crate::operate::what_if::proof::Proof;
+use operate::{Class, Instances as _, ProcedureJson, Proof, RehearsedProcedure, Rejection};
 
 #[derive(Serialize)]
 pub(super) struct SentinelReportJson<'a> {

@@ -3,7 +3,6 @@
 mod json;
 mod summary;
 
-use crate::support::job::Job;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -16,18 +15,14 @@ use super::{NamedText, WhatIfArgs, partial, trouble};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::operate::what_if::Class;
-use crate::operate::what_if::advice::sentinels::{SentinelAdvice, find_advice, no_advice};
-use crate::operate::what_if::evidence::{Evidence, Reading};
-use crate::operate::what_if::instance::Instances as _;
-use crate::operate::what_if::loss::{ClassReason, Unit, are_two};
-use crate::operate::what_if::outages::{Downtime, Outages};
-use crate::operate::what_if::promotion::HinderedServer;
-use crate::operate::what_if::sentinels::{Judged, Watch};
-use crate::operate::what_if::survey::Observer as _;
-use crate::operate::what_if::trial::{fault_of, outages_in};
-use crate::operate::what_if::trouble::{Examiner, Objection};
 use engine::base::{Error, Lang, tr};
+use operate::sentinels::{SentinelAdvice, find_advice, no_advice};
+use operate::trouble::{Examiner, Objection};
+use operate::{
+    Class, ClassReason, Downtime, Evidence, HinderedServer, Instances as _, Judged, Observer as _,
+    Outages, Reading, Unit, Watch, are_two, fault_of, outages_in,
+};
+use support::Job;
 
 /// A failure to examine: that of one node, host, rack or zone, or of two at the same time.
 struct SentinelCase {

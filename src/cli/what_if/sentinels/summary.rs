@@ -1,20 +1,15 @@
 //! Describes the findings on a master with sentinels in the terms of the report for people.
 
-use crate::operate::what_if::advice::FatalCounts;
-use crate::operate::what_if::instance::{ASKED, Instances as _};
-
 use super::{SentinelCase, SentinelFindings, count_of};
 use crate::cli::what_if::repair::Repair;
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
-use crate::operate::what_if::Class;
-use crate::operate::what_if::advice::sentinels::fatal_after_failover;
-use crate::operate::what_if::loss::ClassReason;
-use crate::operate::what_if::sentinels::Part;
-use crate::support::report::counted;
 use engine::base::{Dur, tr};
 use engine::redis::rules::Version;
+use operate::sentinels::fatal_after_failover;
+use operate::{ASKED, Class, ClassReason, FatalCounts, Instances as _, Part};
+use support::counted;
 
 impl SentinelFindings<'_> {
     pub(super) fn summary(

@@ -475,8 +475,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::base::fuzz;
     use crate::params::parse_sentinel_conf;
+    use sampling::fuzz;
 
     const CHAPTER: &str = "port 26379\n\
                            dir /tmp\n\

@@ -371,7 +371,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::base::fuzz;
+    use sampling::fuzz;
 
     /// The nodes.conf of a master that is migrating a slot to a node it has not yet reached.
     const FILE: &str = "\

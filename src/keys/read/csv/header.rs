@@ -1,10 +1,8 @@
 //! Tells a table with a header from a list whose keys contain commas, and finds its keys.
 
 use super::COLUMNS;
-use crate::support::files::table::{
-    Header, Rows, Shape, TableError, normalized_name, whole_number,
-};
 use engine::base::{listed, tr};
+use support::table::{Header, Rows, Shape, TableError, normalized_name, whole_number};
 
 /// The number of rows that decide whether the row above them is a header.
 const SAMPLED_ROWS: usize = 100;

@@ -8,15 +8,15 @@ use std::io::Read;
 
 use super::source::is_fence;
 use super::{InputError, KeyCounts, Reading};
-use crate::keys::escape::unescape;
-use crate::slot::{Load, key_slot};
-use crate::support::files::lookalike::{Lookalike, is_wide_separator};
-use crate::support::files::table::{Header, Row, TableError, whole_number};
+use crate::escape::unescape;
 use engine::base::tr;
 use engine::redis_output::unquote;
 use header::key_column;
 pub use header::{could_be_table, detect_shape, has_header};
 use notes::{OddRows, header_notes};
+use slot::{Load, key_slot};
+use support::lookalike::{Lookalike, is_wide_separator};
+use support::table::{Header, Row, TableError, whole_number};
 
 /// Known column names: key, count and bytes, followed by the columns that identify the output of
 /// RDB tools, and that of `slot --format csv`.

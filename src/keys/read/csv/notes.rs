@@ -1,8 +1,8 @@
 //! The notes on rows and columns of a table that may not have been read as their author meant.
 
 use super::KeyColumns;
-use crate::support::files::lookalike::normalized;
 use engine::base::{listed, tr};
+use support::lookalike::normalized;
 
 /// The rows that may not have been read as their author meant.
 #[derive(Default)]

@@ -4,18 +4,18 @@ use plotters::style::{Color as _, RGBAColor};
 
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIGHT, colour, fit};
 use super::{Axis, Estimate};
-use crate::lab::report::Scale;
-use crate::lab::report::charts::{INK, SOFT};
+use crate::report::Scale;
+use crate::report::charts::{INK, SOFT};
 
 /// More bars are not readable on a slide.
-pub(crate) const MAX_BARS: usize = 16;
+pub const MAX_BARS: usize = 16;
 /// The space between two groups, as a share of a row.
 const GROUP_GAP: f64 = 0.5;
 /// In pixels.
 const MAX_LABEL_WIDTH: f64 = 400.0;
 const MAX_ROW_HEIGHT: f64 = 150.0;
 
-pub(crate) struct Bars {
+pub struct Bars {
     pub axis: Axis,
     /// The name of the parameter whose values label the bars.
     pub labels_title: String,
@@ -26,7 +26,7 @@ pub(crate) struct Bars {
     pub bars: Vec<Bar>,
 }
 
-pub(crate) struct Bar {
+pub struct Bar {
     pub label: String,
     /// An index into the legend.
     pub series: usize,

@@ -7,11 +7,10 @@ use plotters::style::FontStyle;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::Axis;
-use crate::lab::report::Scale;
-use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
-use crate::support::files::printable;
-use crate::support::report::wrap::{shorten, width};
+use crate::report::Scale;
+use crate::report::charts::{COLOURS, GRID, INK, SOFT};
 use engine::base::tr;
+use support::{printable, shorten, width};
 
 pub(super) const WIDTH: f64 = 1280.0;
 pub(super) const HEIGHT: f64 = 720.0;

@@ -4,9 +4,9 @@ use plotters::style::{Color as _, RGBColor};
 
 use super::Axis;
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy};
-use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
-use crate::lab::report::{Scale, number};
-use crate::support::report::wrap::wrap;
+use crate::report::charts::{COLOURS, GRID, INK, SOFT};
+use crate::report::{Scale, number};
+use support::wrap;
 
 const COLUMNS: usize = 3;
 const LEGEND_HEIGHT: f64 = 36.0;
@@ -22,13 +22,13 @@ const SAMPLE: RGBColor = COLOURS[0];
 const REFERENCE: RGBColor = COLOURS[1];
 const PALE_WARNING: RGBColor = RGBColor(0xFB, 0xEE, 0xE4);
 
-pub(crate) struct Distributions {
+pub struct Distributions {
     pub sample_name: String,
     pub reference_name: String,
     pub pairs: Vec<DistributionPair>,
 }
 
-pub(crate) struct DistributionPair {
+pub struct DistributionPair {
     pub title: String,
     /// The result of comparing the two.
     pub verdict: String,

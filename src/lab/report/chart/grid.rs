@@ -4,8 +4,8 @@ use plotters::style::{Color as _, RGBColor, WHITE};
 
 use super::Estimate;
 use super::canvas::{Area, Canvas, Font, TEXT, WARNING, X_AXIS_HEIGHT, fit};
-use crate::lab::report::Scale;
-use crate::lab::report::charts::{INK, SOFT};
+use crate::report::Scale;
+use crate::report::charts::{INK, SOFT};
 use engine::base::tr;
 
 /// In pixels.
@@ -14,7 +14,7 @@ const CELL_GAP: f64 = 3.0;
 /// A cell above this share of the highest value is so dark that its text is white.
 const DARK_SHARE: f64 = 0.55;
 
-pub(crate) struct Grid {
+pub struct Grid {
     pub scale: Scale,
     pub rows_title: String,
     pub rows: Vec<String>,

@@ -3,7 +3,7 @@
 use plotters::style::{Color as _, RGBColor};
 
 use super::canvas::{Area, Canvas, Font, SMALL};
-use crate::lab::report::charts::SOFT;
+use crate::report::charts::SOFT;
 
 /// Five colours from the viridis scale, which works for colour-blind readers and in greyscale
 /// print.
@@ -20,7 +20,7 @@ const LABEL_ROOM: f64 = 72.0;
 
 /// A cell for each value, from dark for zero to light for the highest. The scale is logarithmic,
 /// so that one large value does not hide the others. A row is labelled with its first index.
-pub(crate) struct HeatMap {
+pub struct HeatMap {
     pub values: Vec<u64>,
     pub per_row: usize,
 }

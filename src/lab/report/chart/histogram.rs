@@ -4,16 +4,16 @@ use plotters::style::Color as _;
 
 use super::Axis;
 use super::canvas::{Area, Canvas, Font, Ruler, TEXT, WARNING, colour};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::report::charts::INK;
-use crate::lab::report::{Scale, spark::histogram};
-use crate::support::report::grouped;
+use crate::bounds::{Sample, Value};
+use crate::report::charts::INK;
+use crate::report::{Scale, spark::histogram};
 use engine::base::tr;
+use support::grouped;
 
 /// The room for the bar of the trials that have only a lower bound.
 const OPEN_ROOM: f64 = 190.0;
 
-pub(crate) struct Histogram {
+pub struct Histogram {
     pub axis: Axis,
     pub sample: Sample,
 }

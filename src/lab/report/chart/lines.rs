@@ -4,12 +4,12 @@ use plotters::style::{Color as _, RGBColor, WHITE};
 
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy, colour, fit};
 use super::{Axis, Estimate};
-use crate::lab::report::Scale;
-use crate::lab::report::charts::{COLOURS, INK, SOFT};
-use crate::support::report::wrap::wrap;
+use crate::report::Scale;
+use crate::report::charts::{COLOURS, INK, SOFT};
+use support::wrap;
 
 /// Each line needs a colour of its own.
-pub(crate) const MAX_LINES: usize = COLOURS.len();
+pub const MAX_LINES: usize = COLOURS.len();
 /// A line with more points has no dots, except for hollow ones.
 const MAX_DOTS: usize = 16;
 /// The room before the first and after the last point, in pixels.
@@ -17,7 +17,7 @@ const X_MARGIN: f64 = 80.0;
 /// Points that are at least this many pixels apart get a tick and a label each.
 const LABEL_ROOM: f64 = 64.0;
 
-pub(crate) struct Lines {
+pub struct Lines {
     pub x: Axis,
     pub y: Axis,
     /// The name of the parameter whose values label the lines. A single line has no legend.
@@ -26,14 +26,14 @@ pub(crate) struct Lines {
     pub guides: Vec<Guide>,
 }
 
-pub(crate) struct Line {
+pub struct Line {
     pub name: String,
     /// Sorted by x.
     pub points: Vec<(f64, Estimate)>,
 }
 
 /// A labelled straight line across the plot, such as a limit or an event.
-pub(crate) enum Guide {
+pub enum Guide {
     Vertical(f64, String),
     Horizontal(f64, String),
 }

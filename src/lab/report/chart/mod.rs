@@ -16,17 +16,17 @@ mod time_series;
 
 use super::Scale;
 use super::charts::{INK, SOFT};
-use crate::lab::bounds::{Sample, Value};
-use crate::support::report::{grouped, wrap::wrap};
-pub(crate) use bars::{Bar, Bars, MAX_BARS};
+use crate::bounds::{Sample, Value};
+pub use bars::{Bar, Bars, MAX_BARS};
 use canvas::{Area, Canvas, Font, HEIGHT, MARGIN, SMALL, TEXT, WIDTH, fit};
-pub(crate) use distributions::{DistributionPair, Distributions};
+pub use distributions::{DistributionPair, Distributions};
 use engine::base::tr;
 pub(crate) use grid::Grid;
-pub(crate) use heat_map::HeatMap;
+pub use heat_map::HeatMap;
 pub(crate) use histogram::Histogram;
-pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
+pub use lines::{Guide, Line, Lines, MAX_LINES};
 pub(crate) use strips::{MAX_STRIPS, Strip, StripNote, StripPanel, Strips};
+use support::{grouped, wrap};
 pub(crate) use time_series::{Mark, Panel, Timeline};
 
 /// The width of a line of text.
@@ -36,7 +36,7 @@ const TITLE_HEIGHT: f64 = 140.0;
 /// The usual height of the caption.
 const CAPTION_HEIGHT: f64 = 56.0;
 
-pub(crate) struct Chart {
+pub struct Chart {
     /// The conclusion, in one sentence.
     pub title: String,
     /// What was simulated, and how often.
@@ -46,7 +46,7 @@ pub(crate) struct Chart {
     pub plot: Plot,
 }
 
-pub(crate) enum Plot {
+pub enum Plot {
     Lines(Lines),
     Bars(Bars),
     Strips(Strips),
@@ -59,14 +59,14 @@ pub(crate) enum Plot {
 
 /// A numeric axis. Unless it is logarithmic, it includes zero. Its unit is added to its title.
 #[derive(Clone)]
-pub(crate) struct Axis {
+pub struct Axis {
     pub title: String,
     pub scale: Scale,
 }
 
 /// A statistic, and how the trials vary around it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Estimate {
+pub struct Estimate {
     pub value: Value,
     /// The ends of a whisker or a band.
     pub spread: Option<(f64, f64)>,

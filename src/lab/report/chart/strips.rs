@@ -4,10 +4,10 @@ use plotters::style::{Color as _, RGBColor};
 
 use super::Axis;
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIGHT, colour, fit};
-use crate::lab::report::Scale;
-use crate::lab::report::charts::{INK, SOFT};
-use crate::support::report::grouped;
+use crate::report::Scale;
+use crate::report::charts::{INK, SOFT};
 use engine::base::tr;
+use support::grouped;
 
 /// More strips make a chart that is too tall to take in.
 pub(crate) const MAX_STRIPS: usize = 12;
@@ -26,7 +26,7 @@ const GAP: f64 = 64.0;
 const HEADROOM: f64 = 0.1;
 const GOLDEN: f64 = 0.618_033_988_749_895;
 
-pub(crate) struct Strips {
+pub struct Strips {
     /// The name of the parameter whose values label the strips.
     pub labels_title: String,
     pub labels: Vec<String>,
@@ -34,7 +34,7 @@ pub(crate) struct Strips {
     pub panels: Vec<StripPanel>,
 }
 
-pub(crate) struct StripPanel {
+pub struct StripPanel {
     pub title: String,
     pub axis: Axis,
     /// The highest value that the axis must hold.
@@ -43,7 +43,7 @@ pub(crate) struct StripPanel {
     pub strips: Vec<Strip>,
 }
 
-pub(crate) struct Strip {
+pub struct Strip {
     /// In ascending order.
     pub values: Vec<f64>,
     /// The number of trials that have no place on the axis, because they never recovered.
@@ -56,7 +56,7 @@ pub(crate) struct Strip {
 }
 
 /// A label at a value of the axis.
-pub(crate) struct StripNote {
+pub struct StripNote {
     pub value: f64,
     pub text: String,
 }

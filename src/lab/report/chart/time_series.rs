@@ -6,7 +6,7 @@ use plotters::style::{Color as _, RGBColor};
 
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, X_AXIS_HEIGHT, Xy, colour, fit};
 use super::{Axis, Estimate, Line, Scale};
-use crate::lab::report::charts::{GRID, INK, SOFT};
+use crate::report::charts::{GRID, INK, SOFT};
 use engine::base::tr;
 
 /// The height of a row of labels.
@@ -16,11 +16,11 @@ const GAP: f64 = 24.0;
 /// The room for the numbers of a vertical axis.
 const NUMBERS: f64 = 90.0;
 
-pub(crate) struct Timeline {
+pub struct Timeline {
     pub panels: Vec<Panel>,
 }
 
-pub(crate) struct Panel {
+pub struct Panel {
     pub axis: Axis,
     pub first_colour: usize,
     pub lines: Vec<Line>,
@@ -30,7 +30,7 @@ pub(crate) struct Panel {
 
 /// A fault or a repair.
 #[derive(Clone, Debug)]
-pub(crate) struct Mark {
+pub struct Mark {
     /// In milliseconds.
     pub at: f64,
     pub label: String,

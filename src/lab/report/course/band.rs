@@ -1,8 +1,8 @@
 //! Several courses on a common grid, with the median and the extremes of each step.
 
 use super::Course;
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::report::chart::{Estimate, Line, Mark};
+use crate::bounds::{Sample, Value};
+use crate::report::chart::{Estimate, Line, Mark};
 use engine::base::Dur;
 use engine::world::readings::Period;
 

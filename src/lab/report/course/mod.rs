@@ -5,14 +5,14 @@ mod terminal;
 
 use super::Scale;
 use super::chart::{Axis, Mark, Panel, Plot, Timeline};
-use crate::analysis::explain::marks::past_marks;
-use crate::lab::experiment::Experiment;
-use crate::support::parallel::par_filter_map;
+use crate::experiment::Experiment;
+use analysis::past_marks;
 use band::{Band, common_step, millis};
 use engine::base::{Dur, tr};
 use engine::check::Onlooker;
 use engine::world::{World, readings::Period};
-pub(crate) use terminal::add_to;
+use support::par_filter_map;
+pub use terminal::add_to;
 
 /// A band is made of the first trials, at most this many.
 pub(crate) const MAX_TRIALS: u64 = 20;
@@ -23,7 +23,7 @@ const POINTS: u64 = 150;
 
 /// The requests of one run over time.
 #[derive(Clone, Debug)]
-pub(crate) struct Course {
+pub struct Course {
     period: Dur,
     /// Only whole ones.
     periods: Vec<Period>,
@@ -60,7 +60,7 @@ impl Course {
 
 /// Returns the courses of each point's first trials, which have taken these `lengths`. A trial ends
 /// as soon as it has recovered, so they are repeated up to a common end that leaves some calm.
-pub(crate) fn repeat(
+pub fn repeat(
     experiment: &Experiment,
     lengths: &[Vec<Dur>],
     onlooker: impl Fn() -> Onlooker + Sync,
@@ -98,7 +98,7 @@ fn failed_title() -> String {
 
 /// Returns a panel for each variant, and with `shows_lag` one more with its replication lag.
 /// A single variant needs no name.
-pub(crate) fn plot(variants: &[(String, &[Course])], shows_lag: bool) -> Plot {
+pub fn plot(variants: &[(String, &[Course])], shows_lag: bool) -> Plot {
     let step = common_step(variants.iter().flat_map(|(_, courses)| *courses), POINTS);
     let mut panels = Vec::new();
     for (name, courses) in variants {

@@ -2,17 +2,17 @@
 
 use super::band::{Band, common_step};
 use super::{Course, failed_title, succeeded_title};
-use crate::lab::report::Scale;
-use crate::lab::report::chart::{Estimate, Mark};
-use crate::lab::report::spark::sparkline_up_to;
-use crate::support::report::{Report, fine_percent, wrap::padded, wrap::width};
+use crate::report::Scale;
+use crate::report::chart::{Estimate, Mark};
+use crate::report::spark::sparkline_up_to;
 use engine::base::{Dur, tr};
 use engine::world::readings::Period;
+use support::{Report, fine_percent, padded, width};
 
 const MAX_COLUMNS: u64 = 50;
 
 /// Adds the requests to a report, with one character for each step.
-pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
+pub fn add_to(report: &mut Report, courses: &[Course]) {
     let band = Band::new(courses, common_step(courses.iter(), MAX_COLUMNS));
     let failed = band.rates(|period| period.failed);
 

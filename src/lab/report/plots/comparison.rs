@@ -1,9 +1,9 @@
 //! Lays out a series as lines, bars or a heat map, depending on the sweeps.
 
 use super::Series;
-use crate::lab::report::chart::{Bar, Bars, Estimate, Grid, Line, Lines};
-use crate::lab::report::chart::{MAX_BARS, MAX_LINES, Plot};
-use crate::lab::report::{numeric::NumericSweep, study::Study};
+use crate::report::chart::{Bar, Bars, Estimate, Grid, Line, Lines};
+use crate::report::chart::{MAX_BARS, MAX_LINES, Plot};
+use crate::report::{numeric::NumericSweep, study::Study};
 
 /// A heat map with more rows or columns has no room for its numbers.
 const MAX_CELLS: usize = 20;

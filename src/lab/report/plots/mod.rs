@@ -15,8 +15,8 @@ use super::sheets::usual_phases;
 use super::statistic::Measure;
 use super::study::Study;
 use super::{Scale, blind_spots, course, dots};
-use crate::lab::bounds::{Sample, Value};
-use crate::lab::metric::Metric;
+use crate::bounds::{Sample, Value};
+use crate::metric::Metric;
 use comparison::best_plot;
 use engine::base::tr;
 use engine::trace::phase::Phase;
@@ -26,7 +26,7 @@ pub(super) use series::Series;
 const STEPS: usize = 500;
 
 /// Returns the chart of a report's first sentence, as SVG.
-pub(crate) fn slide(study: &Study<'_>) -> String {
+pub fn slide(study: &Study<'_>) -> String {
     signed(study, main_chart(study, Conclusion::of(study).first()))
 }
 
@@ -64,7 +64,7 @@ pub(super) fn main_chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
 }
 
 /// Returns whether the requests over time show best what was asked for.
-pub(crate) fn is_about_requests(asked: &[Metric]) -> bool {
+pub fn is_about_requests(asked: &[Metric]) -> bool {
     asked.first() == Some(&Metric::FailedShare)
 }
 

@@ -3,14 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::axis;
-use crate::lab::binomial::share_interval;
-use crate::lab::bounds::Value;
-use crate::lab::metric::Metric;
-use crate::lab::report::chart::{Axis, Estimate};
-use crate::lab::report::scorecard::{self, Row, Side};
-use crate::lab::report::{
-    Scale, availability, format::capitalised, statistic::Measure, study::Study,
-};
+use crate::binomial::share_interval;
+use crate::bounds::Value;
+use crate::metric::Metric;
+use crate::report::chart::{Axis, Estimate};
+use crate::report::scorecard::{self, Row, Side};
+use crate::report::{Scale, availability, format::capitalised, statistic::Measure, study::Study};
 use engine::base::tr;
 
 /// One figure for each of some points of the grid.

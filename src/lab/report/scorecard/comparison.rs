@@ -6,7 +6,7 @@
 
 use super::finding::{JUMP, PairCounts, SIZEABLE};
 use super::{Amount, Finding, Row, Side, Strength};
-use crate::lab::metric::Metric;
+use crate::metric::Metric;
 
 /// The number of upper groups that get a test.
 const MAX_LEVELS: usize = 2;
@@ -14,7 +14,7 @@ const MAX_LEVELS: usize = 2;
 pub(crate) const MIN_PAIRS: usize = 6;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub enum Verdict {
     Better,
     Worse,
     /// For what is not a harm.

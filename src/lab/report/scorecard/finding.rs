@@ -1,7 +1,7 @@
 //! A difference between two variants: how certain it is, and how large.
 
 use super::{Row, Side};
-use crate::lab::{binomial::sign_test, bounds::Value};
+use crate::{binomial::sign_test, bounds::Value};
 
 /// A group of values begins where one is at least this many times the one before.
 pub(super) const JUMP: f64 = 2.0;
@@ -18,7 +18,7 @@ const MAX_TRIALS: usize = 1_000_000;
 
 /// The evidence that a metric is higher on one side.
 #[derive(Clone, Copy)]
-pub(crate) struct Finding<'a> {
+pub struct Finding<'a> {
     pub row: &'a Row,
     pub high: &'a Side,
     pub low: &'a Side,
@@ -30,7 +30,7 @@ pub(crate) struct Finding<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Strength {
+pub enum Strength {
     /// Chance explains it well.
     Chance,
     /// It was only seen on one side, but in very few trials.

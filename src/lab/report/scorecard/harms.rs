@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{Amount, Case, Role, Row, SIGNIFICANCE, Side};
-use crate::lab::bounds::Value;
-use crate::lab::measure::Metrics;
-use crate::lab::metric::{self, Metric};
-use crate::lab::report::rows::TrialRow;
+use crate::bounds::Value;
+use crate::measure::Metrics;
+use crate::metric::{self, Metric};
+use crate::report::rows::TrialRow;
 use engine::rerun::HarmKind;
 use engine::rerun::judging::{self, Losses};
 use engine::service::syncs::NOTABLE_GAP;

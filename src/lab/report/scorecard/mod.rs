@@ -12,7 +12,7 @@ mod sheet;
 mod tests;
 
 use super::rows::TrialRow;
-use crate::lab::metric::Metric;
+use crate::metric::Metric;
 pub(crate) use comparison::{MIN_PAIRS, Verdict};
 use engine::rerun::drills::StandardFault;
 pub(crate) use finding::{Finding, Strength};
@@ -24,14 +24,14 @@ pub(super) use sheet::{label, sheet, verdict_legend};
 /// The chance that equal variants get any verdict of "better" or "worse", in all rows together.
 const SIGNIFICANCE: f64 = 0.05;
 
-pub(crate) struct Scorecard {
+pub struct Scorecard {
     /// The metrics that were asked for, then the harms, then other figures. In a review, each has a
     /// row for each fault, beginning with the one in which the variants differ most.
     pub rows: Vec<Row>,
 }
 
 /// The trials of all variants under one fault, or under the scenario's own steps.
-pub(crate) struct Case<'a> {
+pub struct Case<'a> {
     pub fault: Option<&'static StandardFault>,
     /// The point in the grid of each variant, and its trials.
     pub variants: Vec<(usize, &'a [TrialRow])>,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Finding, Row, Scorecard};
 
 /// Which variants come out best, and why.
-pub(crate) struct Ranking<'a> {
+pub struct Ranking<'a> {
     /// The variants that no row has ruled out, the lowest in the row of the lead first.
     pub best: Vec<usize>,
     /// The first difference in the order of the rows.
@@ -14,7 +14,7 @@ pub(crate) struct Ranking<'a> {
 
 /// The winner of a ranking and one other variant, each of which is ahead in some harm.
 #[derive(Clone, Copy)]
-pub(crate) struct TradeOff<'a> {
+pub struct TradeOff<'a> {
     /// The winner is its low side.
     pub gain: Finding<'a>,
     /// The winner is its high side.

@@ -3,11 +3,11 @@
 use super::ranking::worst_excess;
 use super::sheet::{label, verdict_cell};
 use super::{Role, Row, Side};
-use crate::lab::report::{blind_spots, conclusion::Conclusion, sheets::Sheet, study::Study};
-use crate::support::report::grouped;
+use crate::report::{blind_spots, conclusion::Conclusion, sheets::Sheet, study::Study};
 use engine::base::tr;
 use engine::rerun::Evidence;
 use engine::rerun::drills::StandardFault;
+use support::grouped;
 
 /// Lists for each fault the worst harm that grows and the worst one that shrinks, or else all.
 pub(super) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Sheet {

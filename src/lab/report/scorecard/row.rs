@@ -1,13 +1,13 @@
 //! One metric in all variants.
 
-use crate::lab::bounds::{NOTICEABLE, Sample, Value};
-use crate::lab::metric::Metric;
+use crate::bounds::{NOTICEABLE, Sample, Value};
+use crate::metric::Metric;
 use engine::rerun::drills::StandardFault;
 use engine::rerun::{BlindSpot, Evidence};
 
 const NOTICEABLE_WITH_MORE_SHARDS: f64 = 0.25;
 
-pub(crate) struct Row {
+pub struct Row {
     pub metric: Metric,
     pub role: Role,
     pub fault: Option<&'static StandardFault>,
@@ -20,7 +20,7 @@ pub(crate) struct Row {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     /// A metric of `--metric`.
     Asked,
     Harm,
@@ -32,7 +32,7 @@ pub(crate) enum Role {
 }
 
 /// The trials of one variant that have the metric.
-pub(crate) struct Side {
+pub struct Side {
     pub variant: usize,
     /// Its point in the grid.
     pub point: usize,
@@ -45,7 +45,7 @@ pub(crate) struct Side {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Amount {
+pub struct Amount {
     pub trial: u64,
     pub value: Value,
     /// A gap that is no harm, and so has the value zero. Comparisons still need it, because a trial

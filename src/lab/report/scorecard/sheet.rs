@@ -1,16 +1,16 @@
 //! The scorecard as a table.
 
 use super::{Role, Row, Side, Strength, Verdict, rank, review};
-use crate::lab::bounds::Sample;
-use crate::lab::metric::Metric;
-use crate::lab::report::conclusion::Conclusion;
-use crate::lab::report::sheets::{Sheet, usual_phases};
-use crate::lab::report::spark::spark;
-use crate::lab::report::{Scale, blind_spots, study::Study, verdict::trials};
-use crate::support::report::{Tone, grouped};
+use crate::bounds::Sample;
+use crate::metric::Metric;
+use crate::report::conclusion::Conclusion;
+use crate::report::sheets::{Sheet, usual_phases};
+use crate::report::spark::spark;
+use crate::report::{Scale, blind_spots, study::Study, verdict::trials};
 use engine::base::tr;
 use engine::rerun::Evidence;
 use engine::trace::phase::Phase;
+use support::{Tone, grouped};
 
 /// The width of the picture of a distribution.
 const SPARK_WIDTH: usize = 16;

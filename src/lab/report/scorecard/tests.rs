@@ -1,12 +1,12 @@
 //! The scorecard is judged by experiments whose truth is known.
 
 use super::*;
-use crate::lab::binomial::{quantile_ranks, share_interval};
-use crate::lab::bounds::Value;
-use crate::lab::measure::Metrics;
-use crate::lab::stats::{Summary, sorted};
-use crate::support::sweep;
+use crate::binomial::{quantile_ranks, share_interval};
+use crate::bounds::Value;
+use crate::measure::Metrics;
+use crate::stats::{Summary, sorted};
 use engine::base::Rng;
+use sampling::sweep;
 
 /// The default of `--trials`.
 const TRIALS: usize = 100;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{omitted_note, trials};
-use crate::lab::metric::Metric;
-use crate::lab::report::{rows::TrialRow, sheets::Sheet, study::Study};
-use crate::support::report::grouped;
+use crate::metric::Metric;
+use crate::report::{rows::TrialRow, sheets::Sheet, study::Study};
 use engine::base::tr;
+use support::grouped;
 
 /// Why trials failed.
-pub(crate) struct Failures {
+pub struct Failures {
     /// How many did.
     pub summary: String,
     /// The most frequent first.

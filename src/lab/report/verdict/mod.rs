@@ -6,15 +6,15 @@ mod failures;
 use super::phrases::contrast;
 use super::rows::TrialRow;
 use super::{blind_spots, study::Study};
-use crate::lab::metric::{self, Metric, Unsettled};
-use crate::support::report::{counted, grouped};
+use crate::metric::{self, Metric, Unsettled};
 use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::BlindSpot;
-pub(crate) use failures::Failures;
+pub use failures::Failures;
+use support::{counted, grouped};
 
 /// Returns `1 trial`, `2 trials` and so on.
-pub(crate) fn trials(count: usize) -> String {
+pub fn trials(count: usize) -> String {
     counted(count, "trial", "次试验")
 }
 
@@ -24,7 +24,7 @@ pub(super) fn not_recovered(rows: &[TrialRow]) -> usize {
 }
 
 /// Says that `open` of `all`, such as `50 trials`, did not recover. `None` if `open` is 0.
-pub(crate) fn recovery_warning(open: usize, all: &str, length: RunLength) -> Option<String> {
+pub fn recovery_warning(open: usize, all: &str, length: RunLength) -> Option<String> {
     if open == 0 {
         return None;
     }
@@ -46,7 +46,7 @@ pub(crate) fn recovery_warning(open: usize, all: &str, length: RunLength) -> Opt
 }
 
 /// Says how many trials did not recover, and what has not settled in those that serve writes.
-pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
+pub fn warnings(study: &Study<'_>) -> Vec<String> {
     // A review has a row for the trials that did not recover, and no `end` to change.
     if !study.faults.is_empty() {
         return Vec::new();
@@ -94,7 +94,7 @@ fn has_open_outage(row: &TrialRow) -> bool {
 }
 
 /// Says why `--fail-if-worse` fails, if it does. It only passes on evidence.
-pub(crate) fn objection(study: &Study<'_>) -> Option<String> {
+pub fn objection(study: &Study<'_>) -> Option<String> {
     let is_unformed = study.blind_spots.contains(&BlindSpot::NeverForms);
     let reason = match study.scorecard.first_worse() {
         _ if study.unknown_rules.is_some() => tr!("There is no verdict.", "没有结论。"),

@@ -9,18 +9,15 @@ mod task;
 
 use std::sync::Arc;
 
-use crate::analysis::advice::standing::Standing;
-use crate::scenario::console::{checks, steps};
+use analysis::Standing;
+use scenario::{checks, steps};
 
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
 use super::coach::WatchedRun;
 use super::transcript::{CommandStatus, exchanges};
-use crate::analysis::advice::diagnosis::{Diagnosis, Stall};
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::rehearsal::RETRY;
-use crate::analysis::advice::{Advice, Case, advise};
+use analysis::{Advice, Case, Diagnosis, Directory, RETRY, Stall, advise};
 use engine::base::{Dur, Lang, Localized, SimTime, localized};
 use engine::check::Book;
 use engine::rerun::Workers;

@@ -3,9 +3,8 @@
 use serde::Serialize;
 
 use super::Consultation;
-use crate::analysis::advice::Advice;
-use crate::analysis::advice::standing::Standing;
-use crate::learn::player::{ink::Ink, stage::format_clock};
+use crate::player::{ink::Ink, stage::format_clock};
+use analysis::{Advice, Standing};
 use engine::base::{Lang, tr};
 
 const MAX_FINDINGS: usize = 3;
@@ -97,7 +96,7 @@ impl Consultation {
 
     fn plan(&self, advice: &Advice) -> Vec<SheetEntry> {
         let Some(plan) = advice.plans().first() else {
-            return vec![SheetEntry::sentence(crate::analysis::advice::no_remedy(), Ink::Strong)];
+            return vec![SheetEntry::sentence(analysis::no_remedy(), Ink::Strong)];
         };
         let headline = if self.has_begun() {
             tr!("The plan as of {}:", "{} 时演练的方案：", self.time())

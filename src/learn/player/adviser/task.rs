@@ -1,12 +1,10 @@
 //! The steps of a remedy as lines for the console, and as waits.
 
-use crate::analysis::advice::clauses::describe_wait;
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::remedy::{Condition, Remedy, RemedyStep};
-use crate::scenario::console::steps;
+use analysis::{Condition, Directory, Remedy, RemedyStep, describe_wait};
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::HostId;
 use engine::world::{World, plan::Action};
+use scenario::steps;
 
 #[derive(Clone, Debug)]
 pub(super) enum PlanTask {

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::learn::player::stage::Span;
+use crate::player::stage::Span;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Menu {

@@ -16,9 +16,9 @@ use self::challenges::{Challenges, Evidence};
 use self::review::Review;
 use super::accounts::Accounts;
 use super::stage::{Span, StageFrame};
-use crate::scenario::Source;
 use engine::base::{Bilingual, Dur, Error, Lang, SimTime, error};
 use engine::world::time_travel::Timeline;
+use scenario::Source;
 
 /// The console's commands.
 pub(crate) const CHALLENGES: &str = "challenges";

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::table::longest_outage;
 use super::{Subject, names::RunName, survey::RunSummary};
-use crate::learn::player::stage::Scene;
-use crate::learn::player::totals::Totals;
-use crate::scenario::vary::Setting;
-use crate::support::report::counted;
+use crate::player::stage::Scene;
+use crate::player::totals::Totals;
 use engine::base::{Dur, tr};
+use scenario::Setting;
+use support::counted;
 
 /// Outages that differ by less count as equally long.
 const NOTICEABLE: Dur = Dur::ms(100);

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use crate::learn::player::run_bar::RunBar;
-use crate::learn::player::stage::{LandedWrite, Phrase, SlotMap, Span, TimeFigure};
+use crate::player::run_bar::RunBar;
+use crate::player::stage::{LandedWrite, Phrase, SlotMap, Span, TimeFigure};
 
 /// Two runs at one time, ready to be drawn. Times are microseconds since each was formed.
 #[derive(Clone, Debug, Default, Serialize)]

@@ -21,8 +21,8 @@ use self::scale::Scale;
 use self::survey::{RunSummary, Survey};
 use super::stage::{Cue, FigureRoom, Scene, Span};
 use super::{branch::Branch, ink::Ink, outline::Outline, speed::Speed};
-use crate::scenario::{Source, vary::Setting};
 use engine::base::{Error, Lang, text, tr};
+use scenario::{Setting, Source};
 
 /// In what the two runs differ.
 #[derive(Clone, Debug)]
@@ -35,7 +35,7 @@ pub(crate) enum Subject {
 
 /// One of the two runs of a sweep. Its source has all settings in its text.
 #[derive(Clone, Debug)]
-pub(crate) struct SweptRun {
+pub struct SweptRun {
     /// With a stand-in for a secret.
     pub setting: Setting,
     pub source: Source,

@@ -1,11 +1,11 @@
 //! What the two runs are called.
 
 use super::Subject;
-use crate::learn::player::stage::{Phrase, format_clock};
-use crate::learn::player::{branch::Branch, ink::Ink};
-use crate::scenario::{console::steps, faults::FAULT, vary::Setting};
+use crate::player::stage::{Phrase, format_clock};
+use crate::player::{branch::Branch, ink::Ink};
 use engine::base::{Lang, SimTime, tr};
 use engine::world::plan::Action;
+use scenario::{FAULT, Setting, steps};
 
 pub(super) struct RunName {
     /// Above its lanes.

@@ -4,7 +4,7 @@
 //! 0 for the upper run of a comparison, and 1 for the lower one.
 
 use super::{Comparison, Subject};
-use crate::learn::player::{branch::Branch, branches::Branches, coach::Coach, outline::Outline};
+use crate::player::{branch::Branch, branches::Branches, coach::Coach, outline::Outline};
 
 pub(crate) struct Pairing<P> {
     /// The other run of a sweep, and then that of a review. The last one is compared.

@@ -1,7 +1,7 @@
 //! The stretch of time that a comparison shows: all that happens in either run, and little else.
 
 use super::survey::RunSummary;
-use crate::learn::player::speed::Speed;
+use crate::player::speed::Speed;
 
 const SECOND: i64 = 1_000_000;
 const SHORTEST: i64 = 4 * SECOND;

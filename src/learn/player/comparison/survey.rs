@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::learn::player::{branch::Branch, outline::Outline, stage::Scene, totals::Totals};
-use crate::scenario::console::steps;
+use crate::player::{branch::Branch, outline::Outline, stage::Scene, totals::Totals};
 use engine::base::{Dur, Error, Lang};
 use engine::check::recovery::{Ending, Recovery, RunLength, patience, recovery};
 use engine::world::plan::Action;
+use scenario::steps;
 
 #[derive(Clone)]
 pub(super) struct RunSummary {

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use super::{ResultRow, ResultTable, names::RunName, survey::RunSummary};
-use crate::learn::player::stage::Span;
-use crate::learn::player::{ink::Ink, totals::Totals};
-use crate::support::report::grouped;
+use crate::player::stage::Span;
+use crate::player::{ink::Ink, totals::Totals};
 use engine::base::{Dur, tr};
 use engine::check::Ledger;
+use support::grouped;
 
 pub(super) fn so_far(names: &[RunName; 2], totals: &[Arc<Totals>; 2]) -> ResultTable {
     table(tr!("So far", "到目前为止"), names, [&totals[0], &totals[1]])

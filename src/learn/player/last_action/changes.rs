@@ -14,7 +14,7 @@ const SENTINEL_OPTIONS: [&str; 4] =
     ["quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::learn::player) enum Change {
+pub(in crate::player) enum Change {
     /// The node was frozen, and has kept its role.
     Resumed {
         node: HostId,
@@ -76,14 +76,14 @@ pub(in crate::learn::player) enum Change {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::learn::player) struct Setting {
+pub(in crate::player) struct Setting {
     pub name: &'static str,
     pub old: String,
     pub new: String,
 }
 
 /// Returns the changes, the most important first.
-pub(in crate::learn::player) fn between(before: &World, after: &World) -> Vec<Change> {
+pub(in crate::player) fn between(before: &World, after: &World) -> Vec<Change> {
     let runs_in_both = |node: &HostId| before.hosts[*node].is_up() && after.hosts[*node].is_up();
     let lasting = Vec::from_iter(after.node_hosts().filter(runs_in_both));
     // While no node runs, nobody knows the owners.
@@ -166,7 +166,7 @@ fn first_extra_mark(
 }
 
 /// Returns the other nodes in the table of a cluster node, or those that a sentinel watches.
-pub(in crate::learn::player) fn known_by(w: &World, node: HostId) -> Hosts {
+pub(in crate::player) fn known_by(w: &World, node: HostId) -> Hosts {
     let mut known = Hosts::new();
     if let Some(bus) = w.bus(node) {
         known.extend(bus.rows().filter_map(|row| w.names.owner(row.id)));

@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn reads_the_attempts_of_release_9() {
-        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/released/9/attempts");
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/released/9/attempts");
         let attempts = Attempts::read(&std::fs::read_to_string(file).expect("a file"));
         assert_eq!(attempts.unknown, "");
         assert_eq!(attempts.latest().expect("an attempt").hints, [0]);

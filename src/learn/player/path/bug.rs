@@ -5,11 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::card::{Card, CardBlock, CardChoice, CodeLine, LessonInput, TextPiece};
 use super::exercise_card::goal_line;
 use super::{LessonClock, LessonPath, LessonRun, words};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::goal::all_met;
-use crate::scenario::lesson::staging::{Bug, Variant};
-use crate::scenario::lesson::with_section;
+use crate::player::ink::Ink;
 use engine::base::Lang;
+use scenario::{Bug, Variant, all_met, with_section};
 
 /// The version of a script that has the mistake. All others are attempts to fix it.
 const ORIGINAL: usize = 0;

@@ -3,9 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::Cue;
-use crate::scenario::lesson::text::code_parts;
+use crate::player::ink::Ink;
+use crate::player::stage::Cue;
+use scenario::code_parts;
 
 /// What the learner does on the path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

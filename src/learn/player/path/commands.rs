@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Attempt, ExerciseAttempt, LessonPath, Stop};
-use crate::learn::player::{branch::Branch, branches::Branches, typed_commands::TypedCommand};
-use crate::scenario::console::{self, Request, steps};
+use crate::player::{branch::Branch, branches::Branches, typed_commands::TypedCommand};
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
+use scenario::{Request, steps};
 
 /// The number of replacements that can be undone.
 const MAX_DISCARDED: usize = 20;
@@ -155,7 +155,7 @@ impl LessonPath {
     pub(super) fn actions_of(&self, commands: &Commands) -> Vec<(SimTime, Action)> {
         let mut actions = Vec::new();
         for (at, line) in &commands.lines {
-            if let Ok(Request::Do(all)) = console::parse(line, &self.assignment.plan, 0) {
+            if let Ok(Request::Do(all)) = scenario::parse_line(line, &self.assignment.plan, 0) {
                 actions.extend(all.into_iter().map(|it| (self.exercise_formed_at + *at, it)));
             }
         }

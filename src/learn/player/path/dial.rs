@@ -6,13 +6,11 @@ use std::sync::Arc;
 
 use super::card::{Card, CardBlock, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, Stop, words};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{
-    FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture,
-};
-use crate::scenario::lesson::staging::{Dial, NotchRun};
+use crate::player::ink::Ink;
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture};
 use engine::base::{Bilingual, Lang};
 use engine::world::plan::Plan;
+use scenario::{Dial, NotchRun};
 
 /// The notches that have been run. An `Error` here would cost the page's session its `UnwindSafe`.
 pub(super) type NotchRuns = BTreeMap<usize, Result<NotchRun, Bilingual>>;

@@ -8,11 +8,9 @@ use super::card::LessonInput;
 use super::commands::Commands;
 use super::judgement::{CheckResult, judge};
 use super::{LessonClock, LessonPath, LessonRun};
-use crate::scenario::console::steps;
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
 use engine::base::{Dur, SimTime};
 use engine::world::plan::{Action, Step};
+use scenario::{Assignment, GoalResult, all_met, repaired_faults, steps};
 
 /// The state of the front end's timeline.
 #[derive(Clone, Copy, Default)]

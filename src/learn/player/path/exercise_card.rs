@@ -4,14 +4,13 @@ use super::card::{Card, LessonInput};
 use super::exercise::{ExerciseAttempt, ExerciseRequest};
 use super::judgement::CheckResult;
 use super::{LessonPath, words};
-use crate::learn::player::answers::labelled;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::text::seconds;
-use crate::scenario::console::steps;
-use crate::scenario::lesson::goal::{GoalResult, all_met};
-use crate::support::report::counted;
+use crate::player::answers::labelled;
+use crate::player::ink::Ink;
+use crate::player::text::seconds;
 use engine::base::{Dur, Lang, tr};
 use engine::world::plan::{Action, Step};
+use scenario::{GoalResult, all_met, steps};
+use support::counted;
 
 impl LessonPath {
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
@@ -187,7 +186,7 @@ pub fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 }
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
-pub(crate) fn goal_line(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+pub fn goal_line(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     if goal.ok || goal.is_about_harm {
         return goal_text(goal, without, lang);
     }

@@ -5,15 +5,12 @@
 use std::sync::Arc;
 
 use super::ExerciseAttempt;
-use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::learn::player::{accounts::Accounts, coach::WatchedRun};
-use crate::scenario::console::steps;
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::goal::{GoalResult, all_met};
-use crate::scenario::lesson::staging::Mistake;
+use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::player::{accounts::Accounts, coach::WatchedRun};
 use engine::base::{Dur, Lang, SimTime};
 use engine::trace::Level;
 use engine::world::{plan::Step, time_travel::Timeline};
+use scenario::{Assignment, GoalResult, Mistake, all_met, steps};
 
 /// A shorter delay is not the learner's doing.
 const MOMENT: Dur = Dur::ms(10);

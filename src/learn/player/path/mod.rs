@@ -40,21 +40,17 @@ use self::bug::BugState;
 pub(crate) use self::card::{Card, CardBlock, CardChoice, LessonInput, TextPiece};
 use self::dial::NotchRuns;
 pub(crate) use self::exercise::ExerciseAttempt;
-pub(crate) use self::exercise_card::goal_line;
+pub use self::exercise_card::goal_line;
 pub use self::exercise_card::solution_lines;
 use self::judgement::CheckResult;
-pub(crate) use self::report::ExamReport;
+pub use self::report::ExamReport;
 use self::resume::Stored;
 pub(crate) use self::stop_card::title;
 pub(crate) use self::stops::Stop;
 use self::stops::{ScheduledStop, stops};
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::course;
-use crate::scenario::lesson::exam::{Truth, formed_at};
-use crate::scenario::lesson::goal::{GoalResult, all_met};
-use crate::scenario::{Lesson, Scenario, Source, library};
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::world::plan::Plan;
+use scenario::{Assignment, GoalResult, Lesson, Scenario, Source, Truth, all_met, formed_at};
 
 /// The wall-clock time that the way to the next stop should take, apart from slow motion.
 const TIME_BETWEEN_STOPS: Dur = Dur::secs(4);
@@ -203,7 +199,7 @@ impl LessonPath {
     }
 
     /// Returns the speed that the lesson sets for the way to the current stop, as an index into
-    /// [`crate::scenario::lesson::shown::SPEEDS`].
+    /// [`scenario::SPEEDS`].
     pub fn lesson_speed(&self) -> Option<usize> {
         if self.clock.run != LessonRun::Lesson || !self.clock.is_playing() {
             return None;
@@ -231,10 +227,10 @@ impl LessonPath {
     /// Returns the next lesson of the core path, if the last stop offers it beside the next lesson.
     fn core_shortcut(&self) -> Option<u32> {
         let order = self.lesson.order;
-        if !self.has_next || !course::is_core(order) || self.index() + 1 < self.stops.len() {
+        if !self.has_next || !scenario::is_core(order) || self.index() + 1 < self.stops.len() {
             return None;
         }
-        course::next_core(order).filter(|next| *next > order + 1)
+        scenario::next_core(order).filter(|next| *next > order + 1)
     }
 
     /// Handles an input. `attempt` matters only in the exercise.

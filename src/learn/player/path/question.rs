@@ -2,11 +2,10 @@
 
 use super::card::{Card, CardBlock, CardChoice, LessonInput, pieces};
 use super::{LessonPath, words};
-use crate::learn::player::answers::{answer, tolerance};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::exam::{Truth, replay};
-use crate::scenario::lesson::{Answer, Prediction};
+use crate::player::answers::{answer, tolerance};
+use crate::player::ink::Ink;
 use engine::base::{Lang, tr};
+use scenario::{Answer, Prediction, Truth, replay};
 
 /// The truth of a question that the run does not answer, which can happen with another seed. No
 /// question has this choice, so no answer matches it.

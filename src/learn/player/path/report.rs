@@ -4,17 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use super::card::{Card, LessonInput, ReportFile};
 use super::{LessonPath, words};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::text::seconds;
-use crate::scenario::lesson::goal::repaired_faults;
-use crate::support::files::shell_quote;
-use crate::support::report::counted;
+use crate::player::ink::Ink;
+use crate::player::text::seconds;
 use engine::base::{Dur, Lang, tr};
 use engine::trace::MODEL;
+use scenario::repaired_faults;
+use support::{counted, shell_quote};
 
 /// What a learner hands in. `slotscope lessons --replay` checks the commands again.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct ExamReport {
+pub struct ExamReport {
     pub format: u32,
     pub lesson: String,
     pub seed: u64,

@@ -1,10 +1,8 @@
 //! Stores the attempt of a path, goes on with a stored one, and starts a new one.
 
 use super::{Attempt, Attempts, LessonPath, Stop};
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::exam::formed_at;
-use crate::scenario::lesson::goal::all_met;
 use engine::base::Rng;
+use scenario::{Assignment, all_met, formed_at};
 
 /// What a path knows about the stored attempts at its lesson.
 #[derive(Default)]

@@ -2,14 +2,11 @@
 
 use super::card::{Card, CardBlock, LessonInput};
 use super::{ExerciseAttempt, LessonPath, Stop, words};
-use crate::learn::player::answers::command;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::Phrase;
-use crate::scenario::lesson::course::CORE_SIGN;
-use crate::scenario::lesson::pointer::Pointer;
-use crate::scenario::lesson::with_section;
-use crate::scenario::{Lesson, library};
+use crate::player::answers::command;
+use crate::player::ink::Ink;
+use crate::player::stage::Phrase;
 use engine::base::{Lang, tr};
+use scenario::{CORE_SIGN, Lesson, Pointer, with_section};
 
 /// Returns the title of a lesson, with its number and its section of the textbook.
 pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::scenario::Lesson;
 use engine::base::Dur;
+use scenario::Lesson;
 
 /// A place at which the lesson waits for the learner. The numbers are indices of its texts,
 /// questions and bugs.

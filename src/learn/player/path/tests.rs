@@ -7,17 +7,13 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::{ExerciseAttempt, LessonInput, LessonPath, Stop, solution_lines};
-use crate::scenario::console::checks::check_faults;
-use crate::scenario::console::{self, Request};
-use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::exam::{formed_at, replay};
-use crate::scenario::lesson::goal::all_met;
-use crate::scenario::{Scenario, library};
-use crate::support::sweep;
 use engine::base::{Dur, Lang};
 use engine::check::Book;
 use engine::world::World;
 use engine::world::plan::{Plan, Step};
+use sampling::sweep;
+use scenario::checks::check_faults;
+use scenario::{Assignment, Request, Scenario, all_met, formed_at, replay};
 
 fn load(lesson: usize) -> Scenario {
     Scenario::load(Path::new(&lesson.to_string())).expect("a built-in lesson")
@@ -47,11 +43,13 @@ fn typed(assignment: &Assignment, lines: &str) -> Vec<Step> {
             continue;
         }
         if let Some(time) = line.strip_prefix("sleep ") {
-            now += Dur(console::parse_time(time).expect(line) as u64);
+            now += Dur(scenario::parse_console_time(time).expect(line) as u64);
             continue;
         }
-        match console::parse(line, &assignment.plan, 0).expect(line) {
-            Request::GoTo(time) => now = Dur(console::parse_time(&time).expect(line) as u64),
+        match scenario::parse_line(line, &assignment.plan, 0).expect(line) {
+            Request::GoTo(time) => {
+                now = Dur(scenario::parse_console_time(&time).expect(line) as u64)
+            }
             Request::Do(all) => steps.extend(all.into_iter().map(|action| Step::new(now, action))),
             _ => panic!("`{line}` does nothing"),
         }

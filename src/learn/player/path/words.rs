@@ -1,7 +1,7 @@
 //! The words of the cards that all lessons share.
 
-pub(super) use crate::scenario::lesson::{BUG, DIAL};
 use engine::base::Localized;
+pub(super) use scenario::{BUG, DIAL};
 
 macro_rules! localized {
     ($($name:ident: $en:literal, $zh:literal;)*) => {

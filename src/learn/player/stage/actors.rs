@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::hosts::StageHost;
 use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
 use engine::base::{localized, tr};
 use engine::world::probe::view::Process;
+use scenario::Pointer;
 
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.

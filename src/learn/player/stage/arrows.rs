@@ -5,10 +5,10 @@ use super::subject::Subject;
 use super::timeline::Message;
 use super::timers::{fill, is_worrying};
 use super::{Arrow, ArrowKind, Cue, Scene, map::MovingSlot};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, tr};
 use engine::redis::bus::packet::Kind;
+use scenario::Pointer;
 
 /// How long a message that has changed something stays on the stage.
 pub(super) const NEWS_SHOWN: Dur = Dur::ms(800);

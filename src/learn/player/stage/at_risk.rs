@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::shards::StageShard;
 use super::{Cue, Scene};
-use crate::scenario::lesson::pointer::Pointer;
 use engine::base::Id;
 use engine::check::ledger::{WriteSet, unreplicated};
 use engine::trace::HostId;
 use engine::world::probe::view::Process;
+use scenario::Pointer;
 
 /// Acknowledged writes that would be lost if a replica took over now.
 #[derive(Default)]

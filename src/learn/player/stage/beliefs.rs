@@ -4,7 +4,7 @@ use super::shards::StageShard;
 use super::sides::PartitionSides;
 use super::timers::is_worrying;
 use super::{Cue, Figure, FigureRow, FigureShape, Scene, Span};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::stances::Change;

@@ -2,11 +2,11 @@
 
 use super::map::all_slots;
 use super::{Fill, Scene, SlotMap, SlotRange, Span};
-use crate::learn::player::ink::Ink;
-use crate::slot::SLOTS;
+use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::{Observer, SlotRun, SlotState};
+use slot::SLOTS;
 
 impl Scene<'_> {
     /// Returns the map that a node or a client believes in. `None` outside a cluster.

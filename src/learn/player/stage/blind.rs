@@ -7,12 +7,12 @@ use super::{
     Actor, ActorKind, Cue, Fill, Phrase, SHARD_COLOURS, Scene, SlotMap, SlotMark, SlotRange, Span,
     StageFrame, format_clock,
 };
-use crate::learn::player::ink::Ink;
-use crate::learn::player::transcript::CommandStatus;
-use crate::scenario::lesson::pointer::Pointer;
-use crate::slot::SLOTS;
+use crate::player::ink::Ink;
+use crate::player::transcript::CommandStatus;
 use engine::base::tr;
 use engine::redis_output::{NodeFlags, NodeLine};
+use scenario::Pointer;
+use slot::SLOTS;
 
 impl Scene<'_> {
     pub(super) fn blind_stage(&self, cue: &Cue) -> StageFrame {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{Phrase, Scene};
-use crate::analysis::account::failovers::{EventKind, FailoverEvent};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
+use analysis::{EventKind, FailoverEvent};
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::HostId;
 

@@ -2,10 +2,10 @@
 
 use super::writes::{only_reads, waits_for_replicas};
 use super::{Actor, ActorKind, Cue, Phrase, Scene};
-use crate::learn::player::{ink::Ink, last_action::is_command};
-use crate::slot::SLOTS;
+use crate::player::{ink::Ink, last_action::is_command};
 use engine::base::{Dur, SimTime, tr};
 use engine::check::ledger::{RequestCounts, SUCCESS_PERIOD};
+use slot::SLOTS;
 
 /// Clients are judged by their writes in this time, so that the counts are rates.
 const WINDOW: Dur = Dur::secs(1);

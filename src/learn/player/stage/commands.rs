@@ -3,8 +3,8 @@
 use super::arrows::{DOT_TRAVEL_TIME, message};
 use super::timers::fill;
 use super::{Arrow, FULL_LENGTH, Scene};
-use crate::analysis::account::operations::Request;
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
+use analysis::Request;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::HostId;
 

@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{
     Actor, ActorKind, ArrowKind, AtRisk, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame,
 };
-use crate::learn::player::ink::Ink;
-use crate::support::report::wrap::width;
+use crate::player::ink::Ink;
 use engine::base::tr;
+use support::width;
 
 /// The columns between two cards, and before the name on a card.
 const GAP: usize = 3;

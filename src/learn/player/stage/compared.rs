@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use super::{Cue, Phrase, Scene, Situation};
-use crate::learn::player::comparison::ComparedRun;
-use crate::learn::player::ink::Ink;
-use crate::support::report::counted;
+use crate::player::comparison::ComparedRun;
+use crate::player::ink::Ink;
 use engine::base::{Dur, SimTime, tr};
+use support::counted;
 
 impl Scene<'_> {
     pub fn compared(&self, name: Phrase, time: Range<SimTime>, cue: &Cue) -> ComparedRun {

@@ -1,7 +1,7 @@
 //! The files in which a cluster node or a sentinel keeps what it knows.
 
 use super::{FigureRow, Scene, Span};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Address, Id, tr};
 use engine::params::sentinel::{RUN_ID_LEN, SentinelConf};
 use engine::redis::Addr;

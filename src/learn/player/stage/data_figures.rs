@@ -1,7 +1,7 @@
 //! The figures about the data of nodes: their keys, memory, queue, files and replication lag.
 
 use super::{FULL_LENGTH, FigureRow, Scene, Segment, Span, Texture, format_bytes};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Id, localized, tr};
 use engine::redis::StoredData;
 use engine::redis::data::keyspace::Databases;

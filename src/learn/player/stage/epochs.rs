@@ -1,7 +1,7 @@
 //! The config epochs of claims to slots, where they decide who keeps the slots.
 
 use super::{Phrase, Scene};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::lanes::MarkKind;

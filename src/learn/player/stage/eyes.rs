@@ -3,7 +3,7 @@
 
 use super::Arrow;
 use super::{Actor, ActorKind, ArrowKind, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Id, localized, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::{Observer, Opinion, Process, Role};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::Scene;
 use super::writes::EndedWrite;
-use crate::analysis::account::failovers::{FailoverEvent, FailoverRecord};
-use crate::learn::player::failovers::{absent_since, detection_times, drawn_phases};
+use crate::player::failovers::{absent_since, detection_times, drawn_phases};
+use analysis::{FailoverEvent, FailoverRecord};
 use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
 use engine::trace::{FailoverKind, HostId};

@@ -3,13 +3,13 @@
 use super::commands::COMMAND_SHOWN;
 use super::labels::{KEY_SIGN, key_label, short_key_labels, shortened};
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::scenario::lesson::pointer::Pointer;
-use crate::slot::key_slot;
+use crate::player::ink::Ink;
+use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use engine::base::{Bytes, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::command_writes::{CommandWrite, StoredKey, keys_of, written_key};
+use scenario::Pointer;
+use slot::key_slot;
 
 const MAX_NAMED_KEYS: usize = 3;
 /// Only this many steps before and after the present are searched for keys.

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::arrows::{NEWS_SHOWN, message};
 use super::{Arrow, Cue, FigureRow, Scene, Span};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::world::probe::lanes::Discovery;
 use engine::world::probe::view::Opinion;
+use scenario::Pointer;
 
 /// Discoveries come in bursts, which are followed from this far back.
 const MAX_BURST: Dur = Dur::secs(10);

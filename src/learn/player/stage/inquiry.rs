@@ -4,7 +4,7 @@
 //! console, with the parsers for the output of real servers, and never the state of the nodes.
 
 use super::{ActorKind, Scene};
-use crate::learn::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use engine::base::{Id, SimTime};
 use engine::redis::Addr;
 use engine::redis::tools::cli::connect_error;

@@ -1,9 +1,9 @@
 //! The figure that shows how a key is hashed to its slot.
 
 use super::{FigureRow, Scene, Span};
-use crate::learn::player::ink::Ink;
-use crate::slot::{SLOTS, crc16, hash_tag};
+use crate::player::ink::Ink;
 use engine::base::tr;
+use slot::{SLOTS, crc16, hash_tag};
 
 impl Scene<'_> {
     /// Shows how a key leads to its slot.

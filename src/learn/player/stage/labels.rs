@@ -1,8 +1,8 @@
 //! Keys and values as short labels.
 
-use crate::support::files::printable;
 use engine::base::Bytes;
 use engine::resp::quote;
+use support::printable;
 
 /// The sign of a key on the stage.
 pub(super) const KEY_SIGN: char = '■';

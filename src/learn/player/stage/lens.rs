@@ -3,10 +3,10 @@
 use super::labels::{KEY_SIGN, key_name};
 use super::map::MovingSlot;
 use super::{Fill, LensCell, LensPart, Phrase, Scene, SlotLens, SlotMap, Span};
-use crate::learn::player::ink::Ink;
-use crate::slot::SLOTS;
+use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
+use slot::SLOTS;
 
 /// The number of slots on each side of the subject.
 const NEIGHBOURS: u16 = 8;

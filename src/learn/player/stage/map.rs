@@ -4,12 +4,12 @@ use super::{
     Cue, Fill, LandedWrite, PartTitle, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span,
     StageFrame,
 };
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
-use crate::slot::{SLOTS, key_slot};
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::{Observer, Process, SlotRun};
+use scenario::Pointer;
+use slot::{SLOTS, key_slot};
 
 /// A write stays on the map for this long, unless this many newer ones displace it.
 const WRITE_SHOWN: Dur = Dur::ms(600);

@@ -72,18 +72,16 @@ use self::{
     sides::PartitionSides, timeline::Story,
 };
 use super::{accounts::Accounts, ink::Ink, totals::Totals};
-use crate::analysis::account::failovers::{FailoverEvent, FailoverRecord};
-use crate::analysis::account::operations::Operations;
-use crate::analysis::explain::prospect::Prospect;
-use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::typed_commands::TypedCommands;
-use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
+use crate::player::coach::WatchedRun;
+use crate::player::typed_commands::TypedCommands;
+use analysis::{FailoverEvent, FailoverRecord, Operations, Prospect};
 use engine::base::{Bytes, Dur, Lang, SimTime, tr};
 use engine::service::{Availability, Service};
 use engine::trace::{Event, HostId};
 use engine::world::probe::lanes::Lanes;
 use engine::world::probe::view::{ClusterView, Observer, SlotRun};
 use engine::world::{World, time_travel::Timeline};
+use scenario::{MainFigure, Pointer};
 
 /// What a lesson or the viewer asks of the stage.
 #[derive(Clone, Debug, Default)]

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use super::{Scene, Situation};
-use crate::analysis::account::failovers::{EventKind, FailoverEvent, FailoverRecord};
-use crate::learn::player::speed::Speed;
-use crate::scenario::lesson::text::reading_time;
+use crate::player::speed::Speed;
+use analysis::{EventKind, FailoverEvent, FailoverRecord};
 use engine::base::{Dur, SimTime};
 use engine::world::time_travel::Timeline;
+use scenario::reading_time;
 
 /// The wall-clock time for which a message stays visible. Most arrive within a millisecond.
 const MESSAGE_SHOWN: Dur = Dur::ms(800);

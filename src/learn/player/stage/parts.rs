@@ -7,7 +7,7 @@
 use serde::{Serialize, Serializer};
 
 use super::{ListFigure, TimeFigure};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 
 /// Positions along a bar or an arrow are fractions of this number.
 pub(crate) const FULL_LENGTH: u32 = 1000;

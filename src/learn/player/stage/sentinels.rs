@@ -2,7 +2,7 @@
 
 use super::timers::{PING_OVERDUE_AFTER, fill};
 use super::{Actor, ActorKind, Cue, Phrase, Scene, format_clock};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, Localized, localized, tr};
 use engine::world::probe::sentinels::{GroupView, SentinelView};
 

@@ -1,7 +1,7 @@
 //! The lines in the box of a master, a replica or a silent server, the most important first.
 
 use super::{Phrase, Scene, format_bytes};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::{Opinion, Process};

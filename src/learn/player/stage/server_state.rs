@@ -1,7 +1,7 @@
 //! What is unusual about a server, in a word or two that name no other node.
 
 use super::{AtRisk, Phrase, Scene};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::tr;
 use engine::world::probe::view::{Opinion, Process};
 

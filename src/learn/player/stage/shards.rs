@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Scene;
-use crate::analysis::account::failovers::FailoverRecord;
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
+use analysis::FailoverRecord;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
 use engine::world::probe::view::{Role, SlotRun};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{Cue, Phrase, Scene, StageFrame, Wall, commands::COMMAND_SHOWN};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
+use scenario::Pointer;
 
 /// The groups of hosts that can reach each other.
 #[derive(Clone)]

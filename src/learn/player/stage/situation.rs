@@ -3,7 +3,7 @@
 use super::failover::{FailoverProgress, VoteRequest};
 use super::sentinels::is_leading;
 use super::{Scene, shards::StageShard};
-use crate::analysis::explain::obstacle::Obstacle;
+use analysis::Obstacle;
 use engine::base::Id;
 use engine::service::{MIN_OUTAGE, Reason};
 use engine::trace::{CantFailover, HostId};

@@ -1,7 +1,7 @@
 //! The state of the whole deployment in a word or two.
 
 use super::{Scene, Span};
-use crate::learn::player::{ink::Ink, words};
+use crate::player::{ink::Ink, words};
 use engine::base::{localized, tr};
 use engine::world::probe::view::HealthLevel;
 

@@ -3,7 +3,7 @@
 
 use super::timeline::is_about_failover;
 use super::{AtRisk, Cue, Figure, FigureRow, Scene, ShownExchange, Situation, StageFrame};
-use crate::scenario::lesson::{main_figure::MainFigure, pointer::Pointer};
+use scenario::{MainFigure, Pointer};
 
 /// The subject and one other figure.
 pub(crate) const MAX_FIGURES: usize = 2;

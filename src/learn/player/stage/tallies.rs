@@ -6,14 +6,14 @@ use std::cmp::Reverse;
 use super::failover::VoteRequest;
 use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Phrase, Scene, Span};
-use crate::analysis::account::failovers::EventKind;
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
+use analysis::EventKind;
 use engine::base::{Dur, Id, tr};
 use engine::redis::rules::majority;
 use engine::trace::HostId;
 use engine::world::probe::sentinels::{GroupView, SentinelView};
 use engine::world::probe::view::Opinion;
+use scenario::Pointer;
 
 /// A running sentinel, with what it knows about its master.
 #[derive(Clone, Copy)]

@@ -4,11 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::Scene;
-use crate::learn::player::branch::Branch;
-use crate::scenario::console::{self, Request};
-use crate::scenario::{self, Scenario};
+use crate::player::branch::Branch;
 use engine::base::{Dur, Lang, Rng, SimTime};
 use engine::world::plan::{Action, Plan};
+use scenario::{Request, Scenario};
 
 /// A run in the player, with the time at which it is shown.
 pub struct Player {
@@ -55,7 +54,7 @@ pub fn parse(text: &str) -> Scenario {
 }
 
 pub fn actions_of(line: &str, plan: &Plan) -> Vec<Action> {
-    match console::parse(line, plan, 0) {
+    match scenario::parse_line(line, plan, 0) {
         Ok(Request::Do(actions)) => actions,
         _ => panic!("`{line}` is no action"),
     }

@@ -3,7 +3,7 @@
 use super::{
     Cue, FULL_LENGTH, Figure, FigureRow, Phrase, Scene, Segment, Span, Texture, format_clock,
 };
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::{Dur, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::Opinion;

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::pending::changes_cluster;
-use crate::learn::player::text::padded;
-use crate::learn::player::transcript::{CommandExchange, CommandStatus};
-use crate::scenario::console::steps;
-use crate::scenario::lesson::pointer::Pointer;
-use crate::support::report::wrap::width;
+use crate::player::ink::Ink;
+use crate::player::pending::changes_cluster;
+use crate::player::text::padded;
+use crate::player::transcript::{CommandExchange, CommandStatus};
 use engine::base::Dur;
+use scenario::{Pointer, steps};
+use support::width;
 
 /// The largest number of commands on the stage, and of lines from each reply.
 const MAX_EXCHANGES: usize = 12;

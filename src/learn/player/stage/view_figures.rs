@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::{FigureRow, Scene, Span};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::text::padded;
+use crate::player::ink::Ink;
+use crate::player::text::padded;
 use engine::base::{Id, Localized, localized, tr};
 use engine::trace::HostId;
 use engine::world::probe::health::Overall;

@@ -3,12 +3,12 @@
 use super::sentinels::main_group;
 use super::timers::is_worrying;
 use super::{Phrase, Scene, Span, format_clock};
-use crate::learn::player::ink::Ink;
-use crate::slot::SlotSet;
+use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::Opinion;
 use engine::world::probe::waits::Silence;
+use slot::SlotSet;
 
 /// More nodes are counted instead of named.
 const MAX_NAMES: usize = 3;

@@ -3,12 +3,12 @@
 use super::arrows::{NEWS_SHOWN, message};
 use super::sentinels::main_group;
 use super::{Arrow, Cue, Scene};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
 use engine::base::{Id, localized, tr};
 use engine::redis::{Addr, Message};
 use engine::world::probe::lanes::HelloNews;
 use engine::world::probe::sentinels::SentinelView;
+use scenario::Pointer;
 
 impl Scene<'_> {
     /// Returns the orders and questions that follow an election, or else the hellos with news.

@@ -1,7 +1,7 @@
 //! The row of keys below a lesson's card.
 
 use super::{LessonPlayer, wrap::width};
-use crate::learn::player::path::{CardBlock, LessonInput};
+use crate::player::path::{CardBlock, LessonInput};
 use engine::base::{Localized, localized};
 
 /// The columns that a key takes in addition to its name and its label.

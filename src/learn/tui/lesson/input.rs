@@ -6,10 +6,10 @@ use ratatui::crossterm::event::{
 use ratatui::layout::Position;
 
 use super::{LessonPlayer, Stage};
-use crate::learn::player::path::{CardBlock, LessonInput, Stop};
-use crate::learn::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
-use crate::learn::tui::model::{Msg, update};
-use crate::learn::tui::stage::{self, Control};
+use crate::player::path::{CardBlock, LessonInput, Stop};
+use crate::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
+use crate::tui::model::{Msg, update};
+use crate::tui::stage::{self, Control};
 use engine::base::Dur;
 
 impl LessonPlayer {

@@ -25,14 +25,13 @@ use super::model::{Model, Msg, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
 use super::view::{help, sanitize, too_small, view};
-use crate::learn::player::path::{
+use crate::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop, solution_lines,
 };
-use crate::scenario::lesson::goal::all_met;
-use crate::scenario::{Lesson, Scenario};
-use crate::support::files::create_if_absent;
 use engine::base::{Dur, Error, Lang, SimTime, tr};
 use engine::world::plan::Plan;
+use scenario::{Lesson, Scenario, all_met};
+use support::create_if_absent;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {

@@ -7,11 +7,11 @@ use ratatui::text::Line;
 use super::hints::{KeyHint, key_hints};
 use super::wrap::{fold, width, wrap};
 use super::{LessonPlayer, Stage};
-use crate::learn::player::path::{CardBlock, CardChoice, Stop, TextPiece};
-use crate::learn::player::stage::Span;
-use crate::learn::tui::stage;
-use crate::learn::tui::theme::{Ink, prose};
-use crate::learn::tui::view::clear;
+use crate::player::path::{CardBlock, CardChoice, Stop, TextPiece};
+use crate::player::stage::Span;
+use crate::tui::stage;
+use crate::tui::theme::{Ink, prose};
+use crate::tui::view::clear;
 
 /// The rule and the row of keys.
 const FRAME_ROWS: usize = 2;

@@ -4,10 +4,9 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::{collections::BTreeMap, io, time::Duration};
 
-use crate::learn::player::path::{Attempts, LessonPath};
-use crate::scenario::library;
-use crate::support::files::{lock_within, path_error, replace_file, replace_without_sync};
+use crate::player::path::{Attempts, LessonPath};
 use engine::base::{Error, error};
+use support::{lock_within, path_error, replace_file, replace_without_sync};
 
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,8 +39,8 @@ pub fn path(state: Option<String>, home: Option<String>) -> Option<PathBuf> {
 }
 
 /// Returns the path of this user's progress file.
-pub(crate) fn users_path() -> Option<PathBuf> {
-    path(crate::support::platform::state_folder(), crate::support::platform::home_folder())
+pub fn users_path() -> Option<PathBuf> {
+    path(support::state_folder(), support::home_folder())
 }
 
 /// How long to wait for another process to release the lock before writing the file anyway.
@@ -104,7 +103,7 @@ impl Keeper {
 }
 
 /// See [`Keeper::lesson_to_continue`].
-pub(crate) fn lesson_to_continue() -> Option<u32> {
+pub fn lesson_to_continue() -> Option<u32> {
     Keeper(users_path()).lesson_to_continue()
 }
 

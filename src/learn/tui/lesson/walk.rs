@@ -6,15 +6,14 @@ use ratatui::{Frame, Terminal, backend::TestBackend};
 
 use super::wrap::width;
 use super::{LessonPlayer, Stage};
-use crate::learn::player::path::{CardBlock, LessonInput, Stop, solution_lines};
-use crate::learn::tui::library::Library;
-use crate::learn::tui::session::{AnyScreen, Session};
-use crate::learn::tui::theme::Theme;
-use crate::learn::tui::{self, Model, Msg, cast::settle, press, stage, update};
-use crate::scenario::Scenario;
-use crate::scenario::lesson::{Picture, goal::all_met, pointer::Pointer};
+use crate::player::path::{CardBlock, LessonInput, Stop, solution_lines};
+use crate::tui::library::Library;
+use crate::tui::session::{AnyScreen, Session};
+use crate::tui::theme::Theme;
+use crate::tui::{self, Model, Msg, cast::settle, press, stage, update};
 use engine::base::{Dur, Lang, tr};
 use engine::world::plan::Step;
+use scenario::{Picture, Pointer, Scenario, all_met};
 
 /// No lesson needs this many presses of Enter.
 const MAX_PRESSES: usize = 1000;
@@ -24,7 +23,7 @@ const MAX_PRESSES: usize = 1000;
 const EMPTY_CARD_ROWS: u16 = 1;
 
 /// A screen of the walk.
-pub(crate) struct Screenshot {
+pub struct Screenshot {
     /// What the screen shows, such as "question 2".
     pub name: String,
     /// The screen in the first language and size.
@@ -35,7 +34,7 @@ pub(crate) struct Screenshot {
     pub clutter: Vec<String>,
 }
 
-pub(crate) struct Walk {
+pub struct Walk {
     pub shots: Vec<Screenshot>,
     /// Why a learner cannot get through.
     pub obstacles: Vec<String>,
@@ -43,7 +42,7 @@ pub(crate) struct Walk {
 
 /// The options for playing through a lesson.
 #[derive(Clone, Copy)]
-pub(crate) struct Tour<'a> {
+pub struct Tour<'a> {
     pub scenario: &'a Scenario,
     pub theme: Theme,
     /// The lesson is played in the first language and size. Each screen is checked in all of them.
@@ -198,7 +197,7 @@ fn render((columns, rows): (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buf
 }
 
 /// Returns the text of a screen.
-pub(crate) fn lines(buffer: &Buffer) -> Vec<String> {
+pub fn lines(buffer: &Buffer) -> Vec<String> {
     let mut lines = Vec::new();
     for y in 0..buffer.area.height {
         let mut line = String::new();

@@ -1,14 +1,13 @@
 //! Line breaking for screens.
 
-use crate::support::report;
-pub use crate::support::report::wrap::width;
+pub use support::width;
 
 /// How much further than its line a continuation is indented.
 const HANGING_INDENT: usize = 2;
 
 /// Wraps text to at most `room` columns, with an empty line between paragraphs.
 pub fn wrap(text: &str, room: usize) -> Vec<String> {
-    report::wrap::wrap(text.trim_start_matches(' '), room)
+    support::wrap(text.trim_start_matches(' '), room)
 }
 
 /// Wraps a line of program output to `room` columns. Continuation lines are indented; for a table

@@ -1,15 +1,15 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
 use super::{Model, Overlay, time::SeekGoal};
-use crate::learn::player::path::LessonPath;
-use crate::learn::player::prompt::{LineOutcome, ProgramWord, Prompt, cleaned};
-use crate::learn::player::typed_commands::TypedCommand;
-use crate::learn::tui::session::ScreenRequest;
-use crate::scenario::console::checks::{self, CheckedActions};
-use crate::scenario::console::{shell, steps};
+use crate::player::path::LessonPath;
+use crate::player::prompt::{LineOutcome, ProgramWord, Prompt, cleaned};
+use crate::player::typed_commands::TypedCommand;
+use crate::tui::session::ScreenRequest;
 use engine::base::{Error, Id, SimTime, localized, text};
 use engine::trace::HostId;
 use engine::world::{plan::Action, probe::view::Process};
+use scenario::checks::{self, CheckedActions};
+use scenario::{shell, steps};
 
 impl Model {
     /// Runs a console line, and shows the reason if it is refused.
@@ -19,7 +19,7 @@ impl Model {
         }
     }
 
-    pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
+    pub fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
         if shell::is_blank(line) {
             return Ok(());
         }

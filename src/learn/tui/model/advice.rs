@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::Model;
-use crate::learn::player::adviser::{self, AdviceQuestion, Consultation, SheetEntry};
-use crate::learn::tui::theme::Ink;
+use crate::player::adviser::{self, AdviceQuestion, Consultation, SheetEntry};
+use crate::tui::theme::Ink;
 use engine::base::SimTime;
 use engine::rerun::Workers;
 

@@ -1,12 +1,12 @@
 //! The branches of the run, and the way from one to the next.
 
 use super::Model;
-use crate::learn::player::branch::Branch;
+use crate::player::branch::Branch;
 use engine::base::{localized, tr};
 use engine::world::time_travel::Timeline;
 
 impl Model {
-    pub(crate) fn branch(&self) -> &Branch {
+    pub fn branch(&self) -> &Branch {
         self.branches.current()
     }
 
@@ -20,7 +20,7 @@ impl Model {
     }
 
     /// See [`Timeline::limit_checkpoints`].
-    pub(crate) fn limit_checkpoints(&mut self, bytes: u64) {
+    pub fn limit_checkpoints(&mut self, bytes: u64) {
         self.branch_mut().current_timeline_mut().limit_checkpoints(bytes);
     }
 

@@ -1,11 +1,11 @@
-//! Connects the terminal to the challenges and the review of [`crate::learn::player::coach`].
+//! Connects the terminal to the challenges and the review of [`crate::player::coach`].
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::Model;
-use crate::learn::player::coach::{Coach, CoachReply, Menu};
-use crate::scenario::Source;
+use crate::player::coach::{Coach, CoachReply, Menu};
 use engine::base::{Error, text};
+use scenario::Source;
 
 /// What the coach makes of a key.
 enum CoachKey {
@@ -20,7 +20,7 @@ enum CoachKey {
 
 impl Model {
     /// Offers the challenges of this scenario, and the review of its runs.
-    pub(crate) fn with_coach(mut self, source: &Source) -> Model {
+    pub fn with_coach(mut self, source: &Source) -> Model {
         self.coach = Coach::new(source);
         self
     }

@@ -5,14 +5,12 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::Model;
-use crate::learn::player::coach::{ChangedRun, Coach};
-use crate::learn::player::comparison::{
-    Comparison, ComparisonFrame, PairedPlayer, Pairing, Subject,
-};
-use crate::learn::player::{branches::Branches, outline::Outline, stage::FigureRoom};
-use crate::learn::tui::keys::{self, Action};
-use crate::scenario::vary::Setting;
+use crate::player::coach::{ChangedRun, Coach};
+use crate::player::comparison::{Comparison, ComparisonFrame, PairedPlayer, Pairing, Subject};
+use crate::player::{branches::Branches, outline::Outline, stage::FigureRoom};
+use crate::tui::keys::{self, Action};
 use engine::base::{Dur, SimTime, localized};
+use scenario::Setting;
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct WayBack {

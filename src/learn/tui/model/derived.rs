@@ -2,7 +2,7 @@
 //! background.
 
 use super::Model;
-use crate::learn::player::MAX_RERUN_NODES;
+use crate::player::MAX_RERUN_NODES;
 use engine::base::Dur;
 
 /// The most events of a replay that are simulated long before they are shown.

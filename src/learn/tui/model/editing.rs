@@ -6,9 +6,8 @@ use tui_input::InputRequest;
 use tui_input::backend::crossterm::to_input_request;
 
 use super::Model;
-use crate::learn::player::adviser::Consultation;
-use crate::learn::tui::keys;
-use crate::scenario::console;
+use crate::player::adviser::Consultation;
+use crate::tui::keys;
 use engine::base::text;
 
 const MAX_PASTED_BYTES: usize = 1_000_000;
@@ -109,6 +108,6 @@ impl Model {
         {
             return next.into();
         }
-        console::complete(line, &self.timeline().world().plan)
+        scenario::complete(line, &self.timeline().world().plan)
     }
 }

@@ -3,7 +3,7 @@
 use ratatui::crossterm::event::KeyEvent;
 
 use super::Model;
-use crate::learn::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
+use crate::tui::keys::{self, Action, KEY_REPEAT, LOCK_TIME};
 use engine::base::Dur;
 
 impl Model {

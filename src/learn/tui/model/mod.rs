@@ -31,18 +31,16 @@ mod wording;
 use std::sync::Arc;
 
 use super::{home::Offers, session::ScreenRequest, theme::Theme};
-use crate::learn::player::{branch::Branch, branches::Branches, outline::Outline};
-use crate::learn::player::{
-    coach::Coach, comparison::Pairing, connection::PromptConnection, stage::Cue,
-};
-use crate::scenario::{Lesson, Scenario, lesson::Lang};
+use crate::player::{branch::Branch, branches::Branches, outline::Outline};
+use crate::player::{coach::Coach, comparison::Pairing, connection::PromptConnection, stage::Cue};
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
 use engine::world::{plan::Plan, time_travel::Timeline};
+use scenario::{Lang, Lesson, Scenario};
 
-pub use crate::scenario::lesson::shown::SPEEDS;
 pub use messages::{Msg, press, update};
 pub use overlay::Overlay;
+pub use scenario::SPEEDS;
 
 use advice::AdviceState;
 use comparison::WayBack;
@@ -59,7 +57,7 @@ pub(super) const REAL_TIME: usize = 9;
 
 /// The ways from this screen to others.
 #[derive(Default)]
-pub(crate) struct Navigation {
+pub struct Navigation {
     /// The lessons that the screen suggests.
     pub offers: Offers,
     /// A pending request to the session, for example to open a lesson.
@@ -89,12 +87,12 @@ pub struct Model {
     /// Whether narration is hidden because a lesson shows it.
     pub(super) muted: bool,
     /// The scenario's source file, which is required to save the run.
-    pub source: Option<crate::scenario::Source>,
+    pub source: Option<scenario::Source>,
     /// Gives typed commands the stand-ins of the scenario.
-    pub(crate) secrets: crate::scenario::Secrets,
+    pub secrets: scenario::Secrets,
     /// A snapshot of the files that the scenario refers to, taken at the start. If `None`, they are
     /// re-read when saving.
-    pub named: Option<Vec<crate::scenario::Named>>,
+    pub named: Option<Vec<scenario::Named>>,
     /// A transient message, cleared by the next key press or after a few seconds of playback.
     pub note: Option<String>,
     pub quit: bool,
@@ -103,7 +101,7 @@ pub struct Model {
     pub(super) cue: Cue,
     /// Whether nothing travels over the stage while the run plays.
     pub(super) is_still: bool,
-    pub(crate) navigation: Navigation,
+    pub navigation: Navigation,
     pub(crate) coach: Coach,
     pairing: Pairing<Model>,
     way_back: WayBack,
@@ -167,7 +165,7 @@ impl Model {
             muted: false,
             overlay: None,
             source: None,
-            secrets: crate::scenario::Secrets::default(),
+            secrets: scenario::Secrets::default(),
             named: None,
             note: None,
             quit: false,

@@ -1,7 +1,7 @@
 //! Goes to the moments that matter in a run.
 
 use super::{Model, time::SeekGoal};
-use crate::learn::player::{
+use crate::player::{
     outline::Outline,
     run_bar::RunBar,
     stage::{RunMoment, look_ahead},

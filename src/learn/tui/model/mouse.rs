@@ -4,8 +4,8 @@ use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;
 
 use super::Model;
-use crate::learn::tui::keys::Action;
-use crate::learn::tui::stage::{self, Control};
+use crate::tui::keys::Action;
+use crate::tui::stage::{self, Control};
 use engine::base::Dur;
 
 impl Model {

@@ -1,8 +1,8 @@
 //! The scenario's narration, and the time that the user has had to read it.
 
 use super::Model;
-use crate::scenario::lesson::text::reading_time;
 use engine::base::Dur;
+use scenario::reading_time;
 
 /// The wall-clock playback time after which a note disappears.
 pub(super) const MIN_READING_TIME: Dur = Dur::secs(5);

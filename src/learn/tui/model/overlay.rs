@@ -1,8 +1,8 @@
 //! The popups that are only there to be read.
 
 use super::Model;
-use crate::learn::tui::keys::Action;
-use crate::learn::tui::view::help;
+use crate::tui::keys::Action;
+use crate::tui::view::help;
 
 /// A page is this much shorter than the screen, for the borders and an overlap.
 const PAGE_MARGIN: u16 = 4;

@@ -3,12 +3,12 @@
 use ratatui::layout::Position;
 
 use super::{Model, REAL_TIME, time::SeekGoal};
-use crate::learn::player::path;
-use crate::learn::player::speed::Speed;
-use crate::learn::player::stage::{self, Cue, FigureRoom, Pace, Scene, StageFrame};
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::path;
+use crate::player::speed::Speed;
+use crate::player::stage::{self, Cue, FigureRoom, Pace, Scene, StageFrame};
 use engine::base::{Dur, SimTime};
 use engine::world::plan::Action;
+use scenario::MainFigure;
 
 /// The speed while nothing happens.
 const IDLE_SPEED: Speed = Speed::times(5);
@@ -53,7 +53,7 @@ impl Model {
 
     /// Opens the packet at a position in the list of packets. Returns whether there is one.
     pub(crate) fn pick_packet_at(&mut self, at: Position) -> bool {
-        let Some(row) = crate::learn::tui::stage::packet_at(self, at) else { return false };
+        let Some(row) = crate::tui::stage::packet_at(self, at) else { return false };
         self.show_figure(MainFigure::Packets);
         self.select_row(row);
         true

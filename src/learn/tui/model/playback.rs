@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use ratatui::crossterm::event::KeyEvent;
 
 use super::{Model, time::SeekGoal, wait::AwaitedCommand};
-use crate::learn::player::speed::Speed;
+use crate::player::speed::Speed;
 use engine::base::{Dur, SimTime};
 
 #[derive(Default)]
@@ -70,7 +70,7 @@ impl Model {
     }
 
     /// Sets [`Playback::lesson_speed`].
-    pub(in crate::learn::tui) fn set_lesson_speed(&mut self, factor: Option<u64>) {
+    pub(in crate::tui) fn set_lesson_speed(&mut self, factor: Option<u64>) {
         self.playback.lesson_speed = factor;
     }
 
@@ -80,7 +80,7 @@ impl Model {
     }
 
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
-    pub(in crate::learn::tui) fn hold_for_overlay(&mut self) {
+    pub(in crate::tui) fn hold_for_overlay(&mut self) {
         if !self.is_held_by_overlay() && !self.coach.has_menu() {
             self.playing |= std::mem::take(&mut self.playback.is_suspended);
         } else if self.playback.awaited.is_none() {

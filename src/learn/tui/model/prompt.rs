@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 
 use super::Model;
-use crate::learn::player::pending::{is_changing_cluster, is_reply_imminent};
-use crate::learn::player::prompt::{LOCKED, ProgramWord, prompt_node};
-use crate::scenario::console::prefix::without_prefix;
+use crate::player::pending::{is_changing_cluster, is_reply_imminent};
+use crate::player::prompt::{LOCKED, ProgramWord, prompt_node};
+use scenario::without_prefix;
 
 #[derive(Default)]
 pub(super) struct Prompt {

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::Model;
-use crate::learn::player::text;
+use crate::player::text;
 use engine::base::{Dur, SimTime};
 use engine::trace::Event;
 use engine::world::time_travel::Timeline;

@@ -2,10 +2,10 @@
 //! own commands, such as `help`.
 
 use super::{Model, time::Towards};
-use crate::learn::player::pending::{changes_cluster, is_pending};
-use crate::learn::player::stage::{ReplyLine, ShownExchange};
-use crate::learn::player::transcript::{CommandStatus, transcript};
-use crate::learn::tui::{stage, theme::Ink};
+use crate::player::pending::{changes_cluster, is_pending};
+use crate::player::stage::{ReplyLine, ShownExchange};
+use crate::player::transcript::{CommandStatus, transcript};
+use crate::tui::{stage, theme::Ink};
 use engine::base::{Dur, SimTime};
 
 /// A reply of up to this many lines fits below the stage as it is.

@@ -3,8 +3,7 @@
 use std::path::Path;
 
 use super::Model;
-use crate::learn::player::saving;
-use crate::scenario;
+use crate::player::saving;
 use engine::base::{Error, error, tr};
 
 impl Model {

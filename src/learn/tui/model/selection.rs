@@ -1,9 +1,9 @@
 //! What the user has chosen to look at: the figure, its row, the node, and whose beliefs.
 
 use super::{Model, time::Towards};
-use crate::learn::player::stage::{FigureRoom, ListFigure};
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::stage::{FigureRoom, ListFigure};
 use engine::base::SimTime;
+use scenario::MainFigure;
 
 #[derive(Clone, Default)]
 pub(super) struct Selection {

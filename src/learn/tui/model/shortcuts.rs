@@ -2,9 +2,9 @@
 
 use super::time::Towards;
 use super::{Model, Overlay, SPEEDS};
-use crate::learn::player::coach;
-use crate::learn::tui::keys::Action;
-use crate::learn::tui::session::ScreenRequest;
+use crate::player::coach;
+use crate::tui::keys::Action;
+use crate::tui::session::ScreenRequest;
 
 impl Model {
     pub(super) fn run_shortcut(&mut self, action: Action) {

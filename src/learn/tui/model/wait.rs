@@ -2,10 +2,10 @@
 //! pauses again.
 
 use super::{Model, REAL_TIME, SPEEDS, time::SeekGoal};
-use crate::learn::player::adviser;
-use crate::learn::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::learn::player::speed::Speed;
-use crate::learn::player::transcript::{CommandStatus, exchanges};
+use crate::player::adviser;
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::player::speed::Speed;
+use crate::player::transcript::{CommandStatus, exchanges};
 use engine::base::{Bilingual, Dur, Localized, SimTime, localized, text};
 
 /// If a command finishes within this simulated time, its result is shown immediately. Otherwise,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ratatui::layout::Rect;
 
 use super::{SvgElements, document, screen};
-use crate::learn::tui::{Model, Msg, cast::settle, update};
+use crate::tui::{Model, Msg, cast::settle, update};
 use engine::base::{Dur, Error, SimTime};
 
 /// The longest animation, in frames.
@@ -23,7 +23,7 @@ struct FrameSpan {
     end: u32,
 }
 
-pub(crate) struct Animation {
+pub struct Animation {
     frame: Dur,
     frames: u32,
     area: Rect,

@@ -8,7 +8,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
 use ratatui::{Terminal, backend::TestBackend};
 
-pub(crate) use animation::Animation;
+pub use animation::Animation;
 
 use super::lesson::wrap::width;
 use super::{Model, view};

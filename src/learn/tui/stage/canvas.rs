@@ -4,9 +4,9 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-use crate::learn::player::stage::{Phrase, Span};
-use crate::learn::tui::lesson::wrap::width;
-use crate::learn::tui::theme::{Ink, Theme};
+use crate::player::stage::{Phrase, Span};
+use crate::tui::lesson::wrap::width;
+use crate::tui::theme::{Ink, Theme};
 
 /// A line of text, with a mark in the margin if the lesson points at it.
 #[derive(Clone, Debug, Default)]

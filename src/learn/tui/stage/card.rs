@@ -6,8 +6,8 @@ use ratatui::style::Style;
 
 use super::figure::timer_bar;
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::stage::{Actor, ActorKind, Phrase};
-use crate::learn::tui::{model::Model, theme::Ink};
+use crate::player::stage::{Actor, ActorKind, Phrase};
+use crate::tui::{model::Model, theme::Ink};
 use engine::base::localized;
 
 /// The columns before the name and the lines: the edge, the sign and a blank.

@@ -3,8 +3,8 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, card, columns, fitting, wires::Wires};
-use crate::learn::player::stage::{Actor, PartTitle, StageFrame};
-use crate::learn::tui::{model::Model, theme::Ink};
+use crate::player::stage::{Actor, PartTitle, StageFrame};
+use crate::tui::{model::Model, theme::Ink};
 use engine::base::tr;
 
 /// The columns between two cards: one for a wall or a wire, and one on each side of it.

@@ -6,13 +6,13 @@ use ratatui::{buffer::Buffer, layout::Rect};
 use super::cast::Cast;
 use super::layout::{HEADER_ROWS, StageLayout};
 use super::{card::has_highlight, wires::Wires};
-use crate::learn::player::stage::{
+use crate::player::stage::{
     Actor, Arrow, Cue, FigureRow, FigureShape, MAX_FIGURES, MeshLink, PhaseColumn, Phrase,
     ShownExchange, SlotMap, Span, StageFrame,
 };
-use crate::learn::tui::{lesson::wrap::width, model::Model};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::tui::{lesson::wrap::width, model::Model};
 use engine::base::tr;
+use scenario::Pointer;
 
 /// Returns what is absent from the screen or cut off: the slot map, and each thing
 /// that the model's cue points at.

@@ -5,10 +5,10 @@ use ratatui::layout::{Position, Rect};
 
 use super::run_bar::{self, Track};
 use super::{StageCanvas, columns, fitting, guide, header, map, timeline};
-use crate::learn::player::comparison::{ComparedRun, ComparisonFrame, ResultTable};
-use crate::learn::player::run_bar::RunBar;
-use crate::learn::player::stage::{FigureRoom, Phrase, Span, TimeFigure};
-use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
+use crate::player::comparison::{ComparedRun, ComparisonFrame, ResultTable};
+use crate::player::run_bar::RunBar;
+use crate::player::stage::{FigureRoom, Phrase, Span, TimeFigure};
+use crate::tui::{model::Model, theme::Ink, view::shorten};
 
 /// The rows of a screen that are not for lanes, if its parts have blank rows between them.
 const ROWS_BESIDES_LANES: u16 = 22;

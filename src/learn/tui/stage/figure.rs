@@ -1,11 +1,9 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
 use super::{MarkedLine, columns, span_columns};
-use crate::learn::player::stage::{
-    FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture,
-};
-use crate::learn::player::text::padded;
-use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture};
+use crate::player::text::padded;
+use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
 /// The blank columns after a label, a gauge or a cell of a table.
 const GAP: u16 = 2;

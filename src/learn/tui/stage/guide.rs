@@ -4,11 +4,11 @@ use ratatui::layout::Rect;
 
 use super::StageCanvas;
 use super::invitation::invitation;
-use crate::learn::player::stage::{Guide, Scene, Span, StageFrame};
-use crate::learn::tui::lesson::wrap::wrap;
-use crate::learn::tui::model::Model;
-use crate::learn::tui::theme::{Ink, prose};
-use crate::learn::tui::view::advice;
+use crate::player::stage::{Guide, Scene, Span, StageFrame};
+use crate::tui::lesson::wrap::wrap;
+use crate::tui::model::Model;
+use crate::tui::theme::{Ink, prose};
+use crate::tui::view::advice;
 
 /// The rows of two sentences, of which one may wrap. Lessons have their own texts instead.
 const GUIDE_ROWS: u16 = 3;

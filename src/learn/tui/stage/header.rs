@@ -3,9 +3,9 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns, span_columns};
-use crate::learn::player::comparison::ComparisonFrame;
-use crate::learn::player::stage::{Pace, Span, StageFrame, format_clock};
-use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
+use crate::player::comparison::ComparisonFrame;
+use crate::player::stage::{Pace, Span, StageFrame, format_clock};
+use crate::tui::{model::Model, theme::Ink, view::shorten};
 use engine::base::tr;
 
 /// How real time is written. The header shows only other speeds.

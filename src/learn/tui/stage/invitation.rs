@@ -1,7 +1,7 @@
 //! The sentence with which the guide suggests what to try next.
 
-use crate::learn::player::stage::Scene;
-use crate::learn::tui::model::Model;
+use crate::player::stage::Scene;
+use crate::tui::model::Model;
 use engine::base::tr;
 use engine::world::probe::view::{Observer, Role};
 

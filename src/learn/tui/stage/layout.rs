@@ -7,9 +7,9 @@ use super::timeline::TimeRows;
 use super::{
     MarkedLine, cast::Cast, guide, lens, list, map, notes::StageNotes, run_bar, tabs::Tabs,
 };
-use crate::learn::player::stage::{FigureRoom, Scene, Span, StageFrame};
-use crate::learn::tui::model::Model;
-use crate::learn::tui::view::footer::note_lines;
+use crate::player::stage::{FigureRoom, Scene, Span, StageFrame};
+use crate::tui::model::Model;
+use crate::tui::view::footer::note_lines;
 
 /// The greatest width of the stage.
 const MAX_WIDTH: u16 = 180;

@@ -3,8 +3,8 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns, map};
-use crate::learn::player::stage::{LensCell, SlotLens};
-use crate::learn::tui::{theme::Ink, view::shorten};
+use crate::player::stage::{LensCell, SlotLens};
+use crate::tui::{theme::Ink, view::shorten};
 
 /// The columns of a neighbour, and of each node that holds keys of the subject.
 const CELL_WIDTH: u16 = 7;

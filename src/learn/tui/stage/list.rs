@@ -3,8 +3,8 @@
 use ratatui::layout::{Position, Rect};
 
 use super::{StageCanvas, columns, span_columns};
-use crate::learn::player::stage::{Cell, ListFigure, Span, Thread};
-use crate::learn::tui::theme::Ink;
+use crate::player::stage::{Cell, ListFigure, Span, Thread};
+use crate::tui::theme::Ink;
 
 /// The blank columns between cells.
 const GAP: u16 = 2;

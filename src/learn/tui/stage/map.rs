@@ -6,9 +6,9 @@ use std::ops::Range;
 use ratatui::{layout::Rect, style::Style};
 
 use super::{StageCanvas, columns};
-use crate::learn::player::stage::{Fill, LandedWrite, SlotMap, SlotRange, Span, StageFrame};
-use crate::learn::tui::theme::Ink;
-use crate::slot::SLOTS;
+use crate::player::stage::{Fill, LandedWrite, SlotMap, SlotRange, Span, StageFrame};
+use crate::tui::theme::Ink;
+use slot::SLOTS;
 
 /// A range of this many columns leaves its last one blank, to part it from the next.
 const WIDE_RANGE: u16 = 6;

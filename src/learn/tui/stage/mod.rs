@@ -1,4 +1,4 @@
-//! Draws the stage in the terminal. What it shows comes from [`crate::learn::player::stage`].
+//! Draws the stage in the terminal. What it shows comes from [`crate::player::stage`].
 //!
 //! `layout` shares out the rows among the `map`, the `cast` of hosts, and the `timeline` or the
 //! `lens`. Each host is a `card`. `wires`
@@ -35,9 +35,9 @@ pub(super) use layout::{cast_end, run_bar_rows};
 use self::canvas::{MarkedLine, StageCanvas, columns, fitting, span_columns};
 use self::{layout::StageLayout, run_bar::Track, wires::Wires};
 use super::model::Model;
-use crate::learn::player::stage::StageFrame;
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::stage::StageFrame;
 use engine::base::Dur;
+use scenario::MainFigure;
 
 /// The rows of the header, the slot map and one row of hosts.
 pub(super) const MIN_ROWS: u16 = 5;

@@ -1,8 +1,8 @@
 //! The figures and the transcript below the timeline: the rows that they need, and what fits.
 
 use super::{MarkedLine, figure, transcript};
-use crate::learn::player::stage::{ShownExchange, StageFrame};
-use crate::learn::tui::model::Model;
+use crate::player::stage::{ShownExchange, StageFrame};
+use crate::tui::model::Model;
 
 pub(super) struct StageNotes<'a> {
     model: &'a Model,

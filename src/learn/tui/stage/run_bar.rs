@@ -5,8 +5,8 @@ use std::ops::Range;
 use ratatui::layout::{Position, Rect};
 
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::run_bar::RunBar;
-use crate::learn::tui::theme::Ink;
+use crate::player::run_bar::RunBar;
+use crate::tui::theme::Ink;
 
 pub(super) const ROWS: u16 = 2;
 /// The blank columns between a label and the next mark.

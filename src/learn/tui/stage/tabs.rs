@@ -3,8 +3,8 @@
 use ratatui::layout::{Position, Rect};
 
 use super::{StageCanvas, columns};
-use crate::learn::tui::{model::Model, theme::Ink};
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::tui::{model::Model, theme::Ink};
+use scenario::MainFigure;
 
 const KEY: &str = " tab ";
 const SEPARATOR: &str = " · ";

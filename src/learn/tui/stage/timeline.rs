@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Color;
 
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::stage::{DURATION_WIDTH, LaneMessage, PhaseColumn, TimeFigure, Tone};
-use crate::learn::tui::{lesson::wrap::wrap, theme::Ink};
+use crate::player::stage::{DURATION_WIDTH, LaneMessage, PhaseColumn, TimeFigure, Tone};
+use crate::tui::{lesson::wrap::wrap, theme::Ink};
 use engine::base::{Lang, tr};
 
 /// The left edge of a band or a column.

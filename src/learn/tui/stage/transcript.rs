@@ -1,8 +1,8 @@
 //! Turns the transcript into lines. A line is wrapped or left out, but never cut off.
 
 use super::{MarkedLine, columns};
-use crate::learn::player::stage::{ReplyLine, ShownExchange, Span};
-use crate::learn::tui::{lesson::wrap::fold, theme::Ink};
+use crate::player::stage::{ReplyLine, ShownExchange, Span};
+use crate::tui::{lesson::wrap::fold, theme::Ink};
 use engine::base::{Lang, localized};
 
 /// What stands between a command and a reply in the same row.

@@ -7,8 +7,8 @@ use ratatui::layout::{Position, Rect};
 use super::cast::{Cast, HostArea};
 use super::route::{Board, Heading, junction};
 use super::{StageCanvas, columns, fitting};
-use crate::learn::player::stage::Wall;
-use crate::learn::tui::theme::Ink;
+use crate::player::stage::Wall;
+use crate::tui::theme::Ink;
 
 /// See [`junction`].
 const HEAVY: &str = "━┃━┗┃┃┏┣━┛━┻┓┫┳╋";

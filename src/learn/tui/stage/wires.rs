@@ -8,8 +8,8 @@ use ratatui::layout::{Margin, Position, Rect};
 use super::cast::{Cast, title_text};
 use super::route::{Board, Ground, ink};
 use super::{StageCanvas, card, columns, wall};
-use crate::learn::player::stage::{Arrow, ArrowKind, ShownPacket, StageFrame};
-use crate::learn::tui::theme::Ink;
+use crate::player::stage::{Arrow, ArrowKind, ShownPacket, StageFrame};
+use crate::tui::theme::Ink;
 
 pub(super) struct Wires {
     board: Board,

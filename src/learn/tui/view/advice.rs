@@ -1,10 +1,10 @@
 //! Lays out rehearsed advice for the guide.
 
-use crate::learn::player::adviser::{SheetEntry, SheetPart};
-use crate::learn::player::stage::Span;
-use crate::learn::tui::lesson::wrap::wrap;
-use crate::learn::tui::model::Model;
-use crate::learn::tui::theme::Ink;
+use crate::player::adviser::{SheetEntry, SheetPart};
+use crate::player::stage::Span;
+use crate::tui::lesson::wrap::wrap;
+use crate::tui::model::Model;
+use crate::tui::theme::Ink;
 use engine::base::{Lang, Localized, localized, tr};
 
 /// The findings give way before a plan is cut down to fewer steps than this.
@@ -12,7 +12,7 @@ const MIN_STEPS: usize = 3;
 
 /// Returns the advice in at most `rows` lines. To fit, it leaves out the steps that are done, then
 /// the last steps, and then the findings.
-pub(in crate::learn::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
+pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
     let mut sheet = m.advice_sheet();
     sheet.extend(hint(m).map(|text| SheetEntry::sentence(m.say(text).into(), Ink::Voice)));
     let room = AdviceRoom { lang: m.lang, width, rows };

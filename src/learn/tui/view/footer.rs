@@ -4,8 +4,8 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{clear, prompt, put, put_line};
-use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::{keys::SPACE, model::Model, stage, theme::Ink};
+use crate::tui::lesson::wrap::{width, wrap};
+use crate::tui::{keys::SPACE, model::Model, stage, theme::Ink};
 use engine::base::{Localized, localized};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, mut area: Rect) {

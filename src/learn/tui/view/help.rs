@@ -4,12 +4,12 @@ use ratatui::text::{Line, Span, Text};
 use ratatui::{Frame, layout::Rect};
 
 use super::{padded, popup};
-use crate::learn::tui::keys::{Group, KEYMAP};
-use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::model::{Model, Overlay};
-use crate::learn::tui::theme::Ink;
-use crate::scenario::lesson::glossary::{GLOSSARY, Term};
+use crate::tui::keys::{Group, KEYMAP};
+use crate::tui::lesson::wrap::{width, wrap};
+use crate::tui::model::{Model, Overlay};
+use crate::tui::theme::Ink;
 use engine::base::{Localized, localized};
+use scenario::{GLOSSARY, Term};
 
 const HELP_WIDTH: u16 = 80;
 const MAX_GLOSSARY_WIDTH: u16 = 94;

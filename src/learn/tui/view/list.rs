@@ -4,19 +4,19 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{padded, popup, put, put_line, sanitize, shorten, widgets::from_column};
-use crate::learn::player::words::folder_heading;
-use crate::learn::tui::lesson::banner;
-use crate::learn::tui::lesson::wrap::{width, wrap};
-use crate::learn::tui::picker::{Entry, List, ListRow};
-use crate::learn::tui::theme::Ink;
-use crate::scenario::lesson::course::{self, CORE_SIGN};
+use crate::player::words::folder_heading;
+use crate::tui::lesson::banner;
+use crate::tui::lesson::wrap::{width, wrap};
+use crate::tui::picker::{Entry, List, ListRow};
+use crate::tui::theme::Ink;
 use engine::base::{Localized, localized, tr};
+use scenario::CORE_SIGN;
 
 /// Minimum screen width for showing the description beside the list.
-pub(in crate::learn::tui) const WIDE: u16 = 110;
+pub(in crate::tui) const WIDE: u16 = 110;
 
 /// The header, and an empty row below it.
-pub(in crate::learn::tui) const HEADER_ROWS: u16 = 2;
+pub(in crate::tui) const HEADER_ROWS: u16 = 2;
 /// The columns for the sign of the selection and the mark of a lesson.
 const SIGNS_WIDTH: usize = 4;
 /// The least distance between a title and the note after it.
@@ -127,13 +127,13 @@ fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
         ListRow::Head(first) => {
             let mut spans = vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)];
             if list.entries[first].number_in_course().is_some() {
-                let legend = course::core_legend(list.lang);
+                let legend = scenario::core_legend(list.lang);
                 spans.push(theme.span(format!("   {legend}"), Ink::Faint));
             }
             spans
         }
         ListRow::Section(lesson) => {
-            let heading = course::section_of(lesson).get(list.lang);
+            let heading = scenario::section_of(lesson).get(list.lang);
             vec![theme.span(format!("   {heading}"), Ink::Accent)]
         }
         ListRow::Folder(first) => {
@@ -177,7 +177,7 @@ fn entry_spans(list: &List, entry: &Entry, ink: Ink, room: usize) -> Vec<Span<'s
 
 fn number_label(entry: &Entry) -> String {
     let Some(number) = entry.number else { return "   ".into() };
-    let is_core = entry.number_in_course().is_some_and(course::is_core);
+    let is_core = entry.number_in_course().is_some_and(scenario::is_core);
     let star = if is_core { CORE_SIGN } else { ' ' };
     format!(" {number:>2} {star} ")
 }

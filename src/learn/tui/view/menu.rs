@@ -5,10 +5,10 @@ use ratatui::{Frame, layout::Rect};
 
 use super::footer::{FooterKey, fitting_keys};
 use super::{bar, popup, put_line, shorten};
-use crate::learn::player::coach::Menu;
-use crate::learn::tui::{lesson::wrap::wrap, model::Model, theme::Ink};
-use crate::support::report::wrap::padded;
+use crate::player::coach::Menu;
+use crate::tui::{lesson::wrap::wrap, model::Model, theme::Ink};
 use engine::base::localized;
+use support::padded;
 
 const WIDTH: u16 = 72;
 /// The details have at least this many rows, so that the popup keeps its size from row to row.

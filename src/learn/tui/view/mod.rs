@@ -11,14 +11,13 @@ mod widgets;
 
 use ratatui::{Frame, buffer::Buffer, layout::Rect};
 
-pub(super) use crate::support::report::wrap::shorten;
+pub(super) use support::shorten;
 pub(super) use widgets::clear;
 
 use self::widgets::{bar, popup, put, put_line};
 use super::{SMALLEST, model::Model, stage, theme::Ink};
-use crate::support::files::acts;
-use crate::support::report::wrap::{padded, width};
 use engine::base::tr;
+use support::{acts, padded, width};
 
 /// Draws the whole screen.
 pub fn view(m: &Model, frame: &mut Frame<'_>) {

@@ -6,9 +6,9 @@ use ratatui::{Frame, layout::Rect};
 
 use super::footer::{FooterKey, fitting_keys, play_key};
 use super::{put_line, shorten, width};
-use crate::learn::tui::{model::Model, theme::Ink};
-use crate::scenario::{console, lesson::main_figure::MainFigure};
+use crate::tui::{model::Model, theme::Ink};
 use engine::base::{Lang, Localized, localized, tr};
+use scenario::MainFigure;
 
 /// With less room beside the line, there is no help.
 const MIN_HELP_WIDTH: usize = 12;
@@ -17,7 +17,7 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     let theme = m.theme;
     let name = if line.starts_with('/') && m.has_rows() {
         tr!(m.lang, " find ", " 查找 ")
-    } else if line.starts_with("redis-") || console::named(line).is_some() {
+    } else if line.starts_with("redis-") || scenario::split_node(line).is_some() {
         " > ".into()
     } else {
         format!(" {}> ", m.node_name(m.prompt_node()))
@@ -145,7 +145,7 @@ fn help(m: &Model, line: &str, room: usize) -> Vec<Span<'static>> {
 /// Lists what the last word of a line can become.
 fn completions(m: &Model, line: &str) -> Option<String> {
     let word_start = line.rfind(' ').map_or(0, |blank| blank + 1);
-    let lines = console::completions(line, &m.timeline().world().plan);
+    let lines = scenario::completions(line, &m.timeline().world().plan);
     let words: Vec<&str> = lines.iter().filter_map(|line| line.get(word_start..)).collect();
     (!words.is_empty()).then(|| words.join("  "))
 }

@@ -2,7 +2,7 @@
 
 use ratatui::{buffer::Buffer, style::Modifier};
 
-use crate::learn::tui::lesson::wrap::width;
+use crate::tui::lesson::wrap::width;
 
 /// Marks each cell that a wide character covers, so that it differs from every visible cell.
 ///

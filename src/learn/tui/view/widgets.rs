@@ -5,9 +5,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 use ratatui::{Frame, layout::Rect};
 
-use crate::learn::tui::model::Model;
-use crate::learn::tui::theme::{Ink, Theme};
-use crate::support::report::ProgressTrack;
+use crate::tui::model::Model;
+use crate::tui::theme::{Ink, Theme};
+use support::ProgressTrack;
 
 /// Returns a progress bar `cells` wide, filled to `part / whole`.
 pub fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'static>> {

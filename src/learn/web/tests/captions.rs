@@ -4,9 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{ask, finish, formed, items, open, see};
-use crate::learn::web::{Session, recording};
-use crate::scenario::library;
-use crate::support::sweep;
+use crate::web::{Session, recording};
 use engine::base::{Dur, Id, Rng, SimTime};
 use engine::check::recovery::time_limit;
 use engine::redis::bus::time::Mstime;
@@ -16,6 +14,7 @@ use engine::service::{Cause, Reason, Refusal, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::view::Opinion;
+use sampling::sweep;
 
 pub(super) const CLUSTER_SANDBOX: &str = "cluster/sandbox";
 pub(super) const SENTINEL_SANDBOX: &str = "sentinel/sandbox";
@@ -411,7 +410,7 @@ fn the_judge_notices_the_caption_of_another_moment() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn the_caption_follows_the_built_in_scenarios() {
-    let mut all = library::scenarios();
+    let mut all = scenario::built_in_scenarios();
     all.retain(|(_, it)| it.plan.nodes.len() <= 20 && !it.plan.steps.is_empty());
     let mut mistakes = Vec::new();
     for (path, scenario) in sweep::every(40, all) {

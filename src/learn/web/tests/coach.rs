@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{ask, form, formed, items, see};
-use crate::learn::web::Session;
+use crate::web::Session;
 
 const SECOND: u64 = 1_000_000;
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{ask, finish, formed, items, role, see};
-use crate::learn::web::Tab;
+use crate::web::Tab;
 
 const SECOND: u64 = 1_000_000;
 

@@ -10,9 +10,9 @@ mod stage;
 use serde_json::{Value, json};
 
 use super::{Session, library, recording, source};
-use crate::scenario::library::lessons;
 use engine::base::Lang;
 use engine::trace::{Level, MODEL};
+use scenario::built_in_lessons;
 
 fn open(name: &str) -> Session {
     let source = source(&json!({"name": name})).expect("a scenario of the program");
@@ -160,7 +160,7 @@ fn repeats_a_changed_run_from_its_actions() {
     // The saved scenario contains the action.
     let saved = ask(&mut session, json!({"do": "save"}));
     let text = saved["text"].as_str().expect("a scenario");
-    let read = crate::scenario::parse("saved", text, "".as_ref()).expect("it can be read");
+    let read = scenario::parse("saved", text, "".as_ref()).expect("it can be read");
     assert_eq!(read.plan.steps.len(), session.plan.steps.len() + 1);
 
     // The original run is unchanged.
@@ -174,8 +174,7 @@ fn a_saved_scenario_includes_the_files_that_it_refers_to() {
     let mut named = open("cluster/chapter-cluster");
     finish(&mut named);
     let saved = ask(&mut named, json!({"do": "save"}));
-    let read =
-        crate::scenario::parse("saved", saved["text"].as_str().expect("a scenario"), "".as_ref());
+    let read = scenario::parse("saved", saved["text"].as_str().expect("a scenario"), "".as_ref());
     let again =
         read.unwrap_or_else(|mistakes| panic!("{mistakes}")).run(named.seed, Level::Headline);
     assert_eq!(
@@ -309,7 +308,8 @@ fn lists_every_scenario_in_both_languages() {
     let zh = library(Lang::Zh);
     let all = en.as_array().expect("a list");
     assert!(
-        all.len() > 60 && all.iter().filter(|s| !s["lesson"].is_null()).count() == lessons().len()
+        all.len() > 60
+            && all.iter().filter(|s| !s["lesson"].is_null()).count() == built_in_lessons().len()
     );
     assert!(all.iter().all(|s| source(&json!({"name": s["name"]})).is_ok()));
     assert_eq!(all[0]["lesson"], 1);

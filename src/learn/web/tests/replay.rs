@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{ask, finish, form, items, see};
-use crate::learn::web::{Session, source};
+use crate::web::{Session, source};
 use engine::base::Lang;
 
 const QUIZ: &str = r#"

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde_json::{Value, json};
 
 use super::{ask, finish, items, open, see, source};
-use crate::learn::web::Session;
+use crate::web::Session;
 use engine::base::{Dur, Id, Lang, SimTime};
 use engine::trace::text::packet_kind;
 use engine::trace::{HostId, Level};

@@ -5,11 +5,10 @@ use super::network::is_ip;
 use super::placeholders::is_unknown;
 use super::process::{ServerCopy, Upstream};
 use super::server::is_loopback;
-use crate::scenario::DEFAULT_PORT;
-use crate::scenario::draft::Directives;
 use engine::base::{Address, release::REDIS_7_0};
 use engine::params::Config;
 use engine::redis::access::is_loopback_only;
+use scenario::{DEFAULT_PORT, DraftDirectives as Directives};
 
 const FIRST_IP: Address = Address::v4(10, 0, 0, 1);
 

@@ -7,13 +7,12 @@ use super::deployment::ComposeDeployment;
 use super::placeholders::{UNKNOWN, has_program_output, is_unknown, shown};
 use super::process::ServerCopy;
 use super::server::{ConfigLine, ServerConfig};
-use crate::scenario::Secrets;
-use crate::scenario::draft::{Directives, Remarks};
 use engine::base::tr;
 use engine::params::{Secret, replace_secrets};
 use engine::redis::access::{Access, RENAME_COMMAND, USER};
 use engine::redis::users::DEFAULT;
 use engine::resp::{quote_if_needed, split_args};
+use scenario::{DraftDirectives as Directives, Remarks, Secrets};
 
 pub(super) const REQUIREPASS: &str = "requirepass";
 const MASTERAUTH: &str = "masterauth";

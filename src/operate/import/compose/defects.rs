@@ -5,8 +5,8 @@ use std::mem::discriminant;
 
 use super::finder::MIN_MASTERS;
 use super::tls::TlsMismatch;
-use crate::support::report::abbreviated_names;
 use engine::base::{Bilingual, Error, error, text};
+use support::abbreviated_names;
 
 #[derive(Clone, Debug)]
 pub(super) enum Defect {

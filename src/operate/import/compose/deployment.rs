@@ -8,9 +8,9 @@ use super::defects::Defect;
 use super::finder::Finder;
 use super::process::{ServerCopy, processes};
 use super::reasons::nothing_found;
-use crate::scenario::draft::Remarks;
-use crate::support::report::abbreviated_names;
 use engine::base::{Error, tr};
+use scenario::Remarks;
+use support::abbreviated_names;
 
 #[derive(Clone, Default)]
 pub(super) struct ComposeDeployment<'a> {

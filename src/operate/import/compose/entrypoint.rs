@@ -5,7 +5,7 @@ use super::images::ImageKind;
 use super::placeholders::{UNKNOWN, is_unknown};
 use super::server::{ComposeAddress, Creation};
 use super::shell;
-use crate::scenario::MAX_NODES;
+use scenario::MAX_NODES;
 
 /// The script with which the official images start.
 pub(super) const ENTRYPOINT: &str = "/usr/local/bin/docker-entrypoint.sh";

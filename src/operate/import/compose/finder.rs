@@ -10,10 +10,10 @@ use super::placeholders::is_unknown;
 use super::process::{AddressMatch, ServerCopy, Upstream};
 use super::server::{ComposeAddress, Creation, ServerConfig, is_loopback};
 use super::tls;
-use crate::support::report::counted;
 use engine::base::tr;
 use engine::params::Config;
 use engine::redis::access::USER;
+use support::counted;
 
 /// `redis-cli --cluster create` refuses fewer masters.
 pub(super) const MIN_MASTERS: usize = 3;

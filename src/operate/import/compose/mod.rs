@@ -43,12 +43,11 @@ use self::placeholders::{is_unknown, unset_names, without_unset};
 use self::translate::unusable_value_note;
 use self::variables::Variables;
 use self::yaml::Yaml;
-use crate::scenario::draft::{Draft, Remarks};
-use crate::support::files::{self, lookalike, size};
-use crate::support::report::{abbreviated_names, sentence};
 use engine::base::{Bilingual, Error, error, tr};
 use engine::redis::rules::Version;
-use engine::redis_output::paste::clean_verbatim;
+use scenario::{Draft, Remarks};
+use support::paste::clean_verbatim;
+use support::{abbreviated_names, lookalike, sentence, size};
 
 /// Maximum size of a compose file, and of each file that it refers to.
 pub const MAX_BYTES: u64 = 1 << 20;
@@ -58,7 +57,7 @@ pub const MAX_EXPANDED_BYTES: u64 = 64 << 20;
 pub const MAX_DEPTH: usize = 32;
 
 /// A compose file with its surroundings.
-pub(crate) struct ComposeFile<'a> {
+pub struct ComposeFile<'a> {
     /// The file's name in messages.
     pub name: &'a str,
     pub text: &'a str,
@@ -73,7 +72,7 @@ pub(crate) struct ComposeFile<'a> {
 }
 
 /// Returns whether the text is meant to be a compose file, even if it has errors.
-pub(crate) fn is_compose(text: &str) -> bool {
+pub fn is_compose(text: &str) -> bool {
     lookalike::plain(text).split(['\n', '\r']).any(|line| {
         let key = line.split_once(':').map_or("", |(key, _)| key);
         matches!(key.trim_matches([' ', '"', '\'', '{']), "services" | "image" | "build")
@@ -85,7 +84,7 @@ pub(crate) fn is_compose(text: &str) -> bool {
 /// # Errors
 /// If it is not valid, exceeds a limit, has neither a cluster nor a master with replicas, or has
 /// a mistake that cannot be simulated.
-pub(crate) fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
+pub fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
     let mut project = Project {
         dir: input.dir.to_path_buf(),
         variables: Variables::default(),
@@ -264,10 +263,10 @@ impl Project {
         if !path.is_file() || self.budget.is_spent() {
             return Ok(None);
         }
-        let Ok(bytes) = files::read_bytes(path, MAX_BYTES) else { return Ok(None) };
+        let Ok(bytes) = support::read_bytes(path, MAX_BYTES) else { return Ok(None) };
         self.budget.spend(bytes.len());
         let name = path.display().to_string();
-        let text = files::decode_text(bytes).map_err(|error| error.at(&name))?.text;
+        let text = support::decode_text(bytes).map_err(|error| error.at(&name))?.text;
         self.warn_of_lookalike(&name, &text);
         Ok(Some(lookalike::plain(&text).replace("\r\n", "\n")))
     }
@@ -310,7 +309,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
+    use sampling::fuzz;
 
     const SAMPLE: &str = r#"
 x-base: &base

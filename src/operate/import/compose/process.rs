@@ -4,9 +4,9 @@ use super::container::Container;
 use super::network::Caller;
 use super::placeholders::is_unknown;
 use super::server::{ComposeAddress, ServerConfig, is_loopback};
-use crate::scenario::MAX_NODES;
-use crate::support::report::grouped;
 use engine::base::{Error, error};
+use scenario::MAX_NODES;
+use support::grouped;
 
 /// One running server or sentinel.
 #[derive(Clone)]

@@ -6,9 +6,9 @@ use super::ComposeFile;
 use super::container::Container;
 use super::process::ServerCopy;
 use super::server::ComposeAddress;
-use crate::support::report::abbreviated_names;
 use engine::base::{Bilingual, Error, error, text};
 use engine::params::{did_you_mean, nearest};
+use support::abbreviated_names;
 
 enum NoDeployment<'a> {
     NoSuchService {

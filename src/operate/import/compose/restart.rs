@@ -9,8 +9,8 @@ use super::placeholders::{is_unknown, shown};
 use super::process::ServerCopy;
 use super::storage;
 use super::yaml::Yaml;
-use crate::scenario::draft::Remarks;
 use engine::base::{Dur, tr};
+use scenario::Remarks;
 
 /// Docker waits 100 ms after a container has exited, and then takes a moment to start it.
 const DOCKER_DELAY: Dur = Dur::ms(500);

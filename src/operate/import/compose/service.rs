@@ -6,9 +6,9 @@ use super::placeholders::shown;
 use super::restart::RestartPolicy;
 use super::yaml::Yaml;
 use super::{MAX_DEPTH, Project};
-use crate::scenario::{MAX_NODES, draft::Remarks};
-use crate::support::report::grouped;
 use engine::base::{Error, error, text, tr};
+use scenario::{MAX_NODES, Remarks};
+use support::grouped;
 
 /// The files that Compose merges into the main one without being asked.
 const OVERRIDES: [&str; 4] = [
@@ -410,10 +410,7 @@ impl ServiceReader<'_> {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        match (
-            name.strip_prefix("~/"),
-            self.project.variables.get(crate::support::platform::HOME_VARIABLE),
-        ) {
+        match (name.strip_prefix("~/"), self.project.variables.get(support::HOME_VARIABLE)) {
             (Some(rest), Some(home)) => Path::new(home).join(rest),
             _ => self.dir.join(name.trim_start_matches("./")),
         }

@@ -6,8 +6,6 @@ use super::container::Container;
 use super::images::ImageVersion;
 use super::placeholders::is_unknown;
 use super::server::{ConfigLine, ServerConfig};
-use crate::scenario::draft::Remarks;
-use crate::support::report::{abbreviated_names, reported_by};
 use engine::base::{Error, tr};
 use engine::params::sentinel::is_subdirective;
 use engine::params::{
@@ -15,6 +13,8 @@ use engine::params::{
 };
 use engine::redis::access::{Access, RENAME_COMMAND, USER};
 use engine::resp::quote_if_needed;
+use scenario::Remarks;
+use support::{abbreviated_names, reported_by};
 
 /// Warnings are given in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -11,15 +11,15 @@ use super::process::{ServerCopy, Upstream};
 use super::reasons::missing_files;
 use super::server::{ServerConfig, is_loopback};
 use super::{restart, storage};
-use crate::scenario::draft::{
-    Directives, Draft, DraftNode, OwnSentinel, Remarks, Sentinels, Settings,
-};
-use crate::support::report::abbreviated_names;
 use engine::base::{Address, tr};
 use engine::params::sentinel::atoi;
 use engine::params::{MonitorConf, SentinelConf};
 use engine::redis::{access::RENAME_COMMAND, rules::Version};
 use engine::resp::quote_if_needed;
+use scenario::{
+    Draft, DraftDirectives as Directives, DraftNode, OwnSentinel, Remarks, Sentinels, Settings,
+};
+use support::abbreviated_names;
 
 /// The options of `sentinel` lines that are copied as they are, with stand-ins for their secrets.
 const OWN_OPTIONS: [&str; 3] = ["myid", "sentinel-user", "sentinel-pass"];

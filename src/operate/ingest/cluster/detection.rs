@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::NodeFailure;
-use crate::operate::ingest::{Sighting, activity::LogActivity, elapsed, incident::Incident};
-use crate::operate::ingest::{node_history::NodeHistory, outage::Sign, servers::LoggedServers};
+use crate::ingest::{Sighting, activity::LogActivity, elapsed, incident::Incident};
+use crate::ingest::{node_history::NodeHistory, outage::Sign, servers::LoggedServers};
 use engine::base::{Dur, SimTime};
 use engine::trace::{HostId, NodeId};
 

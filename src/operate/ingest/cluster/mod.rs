@@ -21,7 +21,7 @@ use super::servers::LoggedServers;
 use super::shards::{self, FailoverHistory};
 use super::verdict::LogVerdict;
 use super::{Sighting, elapsed};
-use crate::analysis::explain::failed_node;
+use analysis::failed_node;
 use engine::base::{Dur, Id, SimTime};
 use engine::redis::registry::Registry;
 use engine::trace::{Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace};

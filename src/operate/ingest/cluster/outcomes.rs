@@ -2,9 +2,9 @@
 
 use super::detection::FailureEvidence;
 use super::{ClusterReader, FailureEnd, remarks};
-use crate::operate::ingest::incident::Incident;
-use crate::operate::ingest::outage::{Sign, time_of_day};
-use crate::operate::ingest::{
+use crate::ingest::incident::Incident;
+use crate::ingest::outage::{Sign, time_of_day};
+use crate::ingest::{
     causes::node_of, elapsed, hosts::abbreviated, node_history::NodeHistory,
     process::LoggedProcess, shards::Succession,
 };

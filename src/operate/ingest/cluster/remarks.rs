@@ -1,13 +1,13 @@
 //! The words for elections and manual failovers in a cluster.
 
-use crate::operate::ingest::incident::FailoverOption;
-use crate::operate::ingest::node_history::{DelayParts, NodeHistory};
-use crate::operate::ingest::outage::time_of_day;
-use crate::support::report::counted;
+use crate::ingest::incident::FailoverOption;
+use crate::ingest::node_history::{DelayParts, NodeHistory};
+use crate::ingest::outage::time_of_day;
 use engine::base::{Dur, Lang, tr};
 use engine::redis::registry::Registry;
 use engine::trace::text::{denied_in, headline_in};
 use engine::trace::{DenyReason, Fact};
+use support::counted;
 
 /// Says what a failover with FORCE or TAKEOVER has skipped. `marked` is when the master was marked
 /// FAIL.

@@ -1,7 +1,7 @@
 //! Infers failovers whose winner left no log.
 
 use super::{ClusterReader, FailureEnd};
-use crate::operate::ingest::{causes::node_of, process::LoggedProcess};
+use crate::ingest::{causes::node_of, process::LoggedProcess};
 use engine::trace::{HostId, NodeId};
 
 impl ClusterReader<'_> {

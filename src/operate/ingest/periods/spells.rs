@@ -3,9 +3,9 @@
 
 use super::takeovers::Takeovers;
 use super::{Lapse, NEWS_TIME, PeriodSources, suspicions};
-use crate::operate::ingest::link::{MAX_RETRY_TIME, Silence};
-use crate::operate::ingest::process::{Downtime, LoggedProcess, Reign};
-use crate::operate::ingest::{elapsed, incident::Incident, outage::Sign, verdict::Quote};
+use crate::ingest::link::{MAX_RETRY_TIME, Silence};
+use crate::ingest::process::{Downtime, LoggedProcess, Reign};
+use crate::ingest::{elapsed, incident::Incident, outage::Sign, verdict::Quote};
 use engine::base::{Dur, SimTime};
 use engine::trace::HostId;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::spells::{PING_PERIOD, Spell, SpellEnd};
 use super::{Lapse, PeriodSources};
-use crate::operate::ingest::{verdict::Quote, views::address};
+use crate::ingest::{verdict::Quote, views::address};
 use engine::trace::sentinel::{Detail, Kind, Watched};
 use engine::trace::{Fact, HostId};
 

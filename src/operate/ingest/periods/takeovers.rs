@@ -3,8 +3,8 @@
 use std::cmp::max_by_key;
 
 use super::{Lapse, Period, PeriodEnd, PeriodSources};
-use crate::operate::ingest::process::{LoggedProcess, LoggedPromotion};
-use crate::operate::ingest::{outage::Sign, verdict::Quote};
+use crate::ingest::process::{LoggedProcess, LoggedPromotion};
+use crate::ingest::{outage::Sign, verdict::Quote};
 use engine::base::Dur;
 use engine::trace::HostId;
 

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::LoggedProcess;
-use crate::analysis::explain::gate::Gate;
-use crate::operate::ingest::verdict::Quote;
+use crate::ingest::verdict::Quote;
+use analysis::Gate;
 use engine::trace::read::Line;
 use engine::trace::{CantFailover, Fact, FailClearReason, NodeId};
 
 /// The part of a node's state that outlasts a restart.
 #[derive(Default)]
-pub(in crate::operate::ingest) struct ClusterMember {
+pub(in crate::ingest) struct ClusterMember {
     /// Whether any line shows that the process runs in cluster mode.
     pub is_enabled: bool,
     /// Whether it has been a replica since its last election, so that it has no slots.
@@ -23,20 +23,20 @@ pub(in crate::operate::ingest) struct ClusterMember {
 }
 
 /// A log line that declares a node or the cluster failed, or working again.
-pub(in crate::operate::ingest) struct HealthMark {
+pub(in crate::ingest) struct HealthMark {
     pub is_failed: bool,
     pub line: Quote,
 }
 
 /// A replica's attempt to replace its master.
-pub(in crate::operate::ingest) struct PendingElection {
+pub(in crate::ingest) struct PendingElection {
     /// The gate at which it stands.
     pub gate: Gate,
     pub line: Quote,
 }
 
 #[derive(PartialEq)]
-pub(in crate::operate::ingest) struct LoggedDemotion {
+pub(in crate::ingest) struct LoggedDemotion {
     pub at: u64,
     pub successor: NodeId,
 }

@@ -1,6 +1,6 @@
 //! Follows a server's failures to write its snapshot and its append-only file.
 
-use crate::operate::ingest::{distance, verdict::Quote};
+use crate::ingest::{distance, verdict::Quote};
 use engine::base::Dur;
 use engine::trace::read::{Line, captures};
 use engine::trace::{HostId, LogLevel};

@@ -1,11 +1,11 @@
 //! The problems that a server's own log shows.
 
 use super::LoggedProcess;
-use crate::analysis::explain::gate::Gate;
-use crate::operate::ingest::link::MasterLink;
-use crate::operate::ingest::servers::LoggedServers;
-use crate::operate::ingest::sync_failure::{SyncCause, SyncFailure};
-use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
+use crate::ingest::link::MasterLink;
+use crate::ingest::servers::LoggedServers;
+use crate::ingest::sync_failure::{SyncCause, SyncFailure};
+use crate::ingest::verdict::{Harm, LogProblem, Quote};
+use analysis::Gate;
 use engine::base::tr;
 
 impl LoggedProcess {

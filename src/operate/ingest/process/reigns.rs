@@ -1,21 +1,21 @@
 //! Follows when a server was a master, and when it took no writes as one.
 
 use super::LoggedProcess;
-use crate::operate::ingest::data_history::MAX_RECORDS;
-use crate::operate::ingest::periods::{Lapse, NEWS_TIME};
-use crate::operate::ingest::verdict::Quote;
+use crate::ingest::data_history::MAX_RECORDS;
+use crate::ingest::periods::{Lapse, NEWS_TIME};
+use crate::ingest::verdict::Quote;
 use engine::trace::Fact;
 use engine::trace::read::Line;
 
 /// The time from a master's first service until it became a replica. It outlasts restarts.
-pub(in crate::operate::ingest) struct Reign {
+pub(in crate::ingest) struct Reign {
     pub from: u64,
     pub step_down: Option<Quote>,
     pub downtimes: Vec<Downtime>,
 }
 
 /// A time in which a master took no writes, by its own log.
-pub(in crate::operate::ingest) struct Downtime {
+pub(in crate::ingest) struct Downtime {
     pub lapse: Lapse,
     /// The time of the line before `first`.
     pub previous: u64,

@@ -1,11 +1,11 @@
 //! Recognises where a new process begins in a log, and whether its start fails.
 
 use super::{LoggedProcess, RunState};
-use crate::operate::ingest::data_history::MAX_RECORDS;
-use crate::operate::ingest::failed_starts::is_ready;
-use crate::operate::ingest::scan::{is_start, is_start_up};
-use crate::operate::ingest::startup::{StartFailure, StartObstacle};
-use crate::operate::ingest::{distance, ties::connects_to};
+use crate::ingest::data_history::MAX_RECORDS;
+use crate::ingest::failed_starts::is_ready;
+use crate::ingest::scan::{is_start, is_start_up};
+use crate::ingest::startup::{StartFailure, StartObstacle};
+use crate::ingest::{distance, ties::connects_to};
 use engine::base::Dur;
 use engine::trace::read::{Line, captures};
 use engine::trace::{Fact, HostId};

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::marks::FailedNodes;
-use crate::operate::ingest::servers::LoggedServers;
+use crate::ingest::servers::LoggedServers;
 use engine::trace::HostId;
 
 /// A failover that the logs show.
-pub(in crate::operate::ingest) struct Succession {
+pub(in crate::ingest) struct Succession {
     pub old: Option<HostId>,
     /// `None` if the logs only show that the slots are served again.
     pub new: Option<HostId>,
@@ -16,7 +16,7 @@ pub(in crate::operate::ingest) struct Succession {
 
 /// What the failovers in the logs add to the state of the processes.
 #[derive(Default)]
-pub(in crate::operate::ingest) struct FailoverHistory {
+pub(in crate::ingest) struct FailoverHistory {
     pub successions: Vec<Succession>,
     /// When each candidate without a log last got a vote, unless it is known to have won.
     pub unlogged_candidates: BTreeMap<HostId, u64>,

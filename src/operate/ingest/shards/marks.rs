@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::operate::ingest::process::{HealthMark, LoggedProcess};
-use crate::operate::ingest::{causes::node_of, servers::LoggedServers, verdict::Quote};
+use crate::ingest::process::{HealthMark, LoggedProcess};
+use crate::ingest::{causes::node_of, servers::LoggedServers, verdict::Quote};
 use engine::trace::HostId;
 
 /// The nodes that are marked FAIL, each with the first line that says so.

@@ -2,10 +2,10 @@
 
 use super::history::FailoverHistory;
 use super::marks::{FailedNodes, failed_nodes, is_disputed};
-use crate::operate::ingest::process::LoggedProcess;
-use crate::operate::ingest::servers::{LoggedServers, stopped};
-use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
-use crate::operate::ingest::{causes::node_of, link::MasterLink, lost_master::LoggedLoss};
+use crate::ingest::process::LoggedProcess;
+use crate::ingest::servers::{LoggedServers, stopped};
+use crate::ingest::verdict::{Harm, LogProblem, Quote};
+use crate::ingest::{causes::node_of, link::MasterLink, lost_master::LoggedLoss};
 use engine::base::tr;
 use engine::trace::HostId;
 

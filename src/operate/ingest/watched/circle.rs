@@ -1,9 +1,9 @@
 //! Detects a group without a master, because sentinels have told each server to follow another.
 
 use super::group::LoggedGroup;
-use crate::analysis::explain::gate::Gate;
-use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
-use crate::operate::ingest::{incident::Incident, outage::Sign, servers::LoggedServers};
+use crate::ingest::verdict::{Harm, LogProblem, Quote};
+use crate::ingest::{incident::Incident, outage::Sign, servers::LoggedServers};
+use analysis::Gate;
 use engine::base::{listed, tr};
 
 pub(super) struct ReplicationCircle<'a> {

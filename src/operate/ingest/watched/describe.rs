@@ -4,12 +4,12 @@ use super::outage::{
     AbortCause, AbortedAttempt, FailedAttempts, GroupOutage, LoggedReplacement, MasterReturn,
     OutageEvent, OutageOutcome,
 };
-use crate::analysis::explain::recap::Recap;
-use crate::operate::ingest::{incident::Incident, outage::time_of_day, servers::LoggedServers};
-use crate::support::report::counted;
+use crate::ingest::{incident::Incident, outage::time_of_day, servers::LoggedServers};
+use analysis::Recap;
 use engine::base::{Lang, SimTime, tr};
 use engine::redis::registry::Registry;
 use engine::trace::HostId;
+use support::counted;
 
 impl GroupOutage {
     pub fn incident(&self, servers: LoggedServers<'_>) -> Incident {

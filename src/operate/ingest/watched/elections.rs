@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::group::{FailoverAttempt, LoggedCandidacy, MonitoredMaster};
-use crate::operate::ingest::{causes::node_of, distance, views::address};
+use crate::ingest::{causes::node_of, distance, views::address};
 use engine::base::Dur;
 use engine::redis::registry::Registry;
 use engine::trace::sentinel::{Detail, Kind, SentinelNote};

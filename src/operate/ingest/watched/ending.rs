@@ -6,11 +6,11 @@ use super::SentinelReader;
 use super::circle::ReplicationCircle;
 use super::group::{LoggedGroup, MonitoredMaster};
 use super::outage::OutageOutcome;
-use crate::analysis::explain::obstacle::Obstacle;
-use crate::operate::ingest::groups::idle_sentences;
-use crate::operate::ingest::verdict::{Harm, LogProblem, LogVerdict};
-use crate::operate::ingest::{groups::GroupJudge, incident::Incident, link::MasterLink};
-use crate::operate::ingest::{outage::Sign, process::LoggedProcess, standalone};
+use crate::ingest::groups::idle_sentences;
+use crate::ingest::verdict::{Harm, LogProblem, LogVerdict};
+use crate::ingest::{groups::GroupJudge, incident::Incident, link::MasterLink};
+use crate::ingest::{outage::Sign, process::LoggedProcess, standalone};
+use analysis::Obstacle;
 use engine::trace::HostId;
 
 impl SentinelReader<'_> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::operate::ingest::servers::LoggedServers;
-use crate::operate::ingest::{Sighting, group_views::GroupViews, verdict::Quote, views::address};
+use crate::ingest::servers::LoggedServers;
+use crate::ingest::{Sighting, group_views::GroupViews, verdict::Quote, views::address};
 use engine::base::SimTime;
 use engine::trace::sentinel::{Kind, Subject};
 use engine::trace::{HostId, phase::Milestones};

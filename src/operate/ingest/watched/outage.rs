@@ -1,7 +1,7 @@
 //! An outage of a monitored master, and how it turned out.
 
 use super::group::MonitoredMaster;
-use crate::operate::ingest::{incident::milestone_times, outage::Sign};
+use crate::ingest::{incident::milestone_times, outage::Sign};
 use engine::base::Dur;
 use engine::trace::{HostId, phase::Milestones, sentinel::SentinelEvent};
 

@@ -6,8 +6,8 @@ use super::outage::{
     AbortCause, AbortedAttempt, FailedAttempts, GroupOutage, LoggedReplacement, MasterReturn,
     OutageOutcome,
 };
-use crate::operate::ingest::views::{address, switched_to};
-use crate::operate::ingest::{Sighting, elapsed, outage::Sign};
+use crate::ingest::views::{address, switched_to};
+use crate::ingest::{Sighting, elapsed, outage::Sign};
 use engine::base::{Dur, SimTime};
 use engine::trace::sentinel::{Kind, SentinelEvent, Subject};
 use engine::trace::{HostId, phase::Milestones};

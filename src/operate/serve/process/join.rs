@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use super::settings::ProcessSettings;
 use super::{ARGS_VAR, STDIN_VAR, version};
-use crate::operate::serve::universe::{Address, find};
+use crate::serve::universe::{Address, find};
 use engine::base::Error;
 use engine::resp::encode_command;
 

@@ -12,22 +12,22 @@ use std::path::PathBuf;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::operate::serve::programs::KILLED;
-use crate::support::platform::process::{self, Signal};
+use crate::serve::programs::KILLED;
 use engine::base::Error;
 use engine::params::Config;
 use engine::redis::rules::Version;
 use engine::resp::{ReplyReader, Value};
 use join::join;
 use settings::ProcessSettings;
+use support::process::{self, Signal};
 
 /// Environment variable that preserves the original command line when the process re-executes to
 /// change its title.
-pub(crate) const ARGS_VAR: &str = "SLOTSCOPE_PROGRAM";
+pub const ARGS_VAR: &str = "SLOTSCOPE_PROGRAM";
 
 /// Environment variable that preserves standard input across the re-exec, since it can be read only
 /// once.
-pub(crate) const STDIN_VAR: &str = "SLOTSCOPE_PROGRAM_INPUT";
+pub const STDIN_VAR: &str = "SLOTSCOPE_PROGRAM_INPUT";
 
 /// Environment variable with the version to simulate.
 const VERSION: &str = "SLOTSCOPE_VERSION";
@@ -36,7 +36,7 @@ const VERSION: &str = "SLOTSCOPE_VERSION";
 const PID_FILE: &str = "/var/run/redis.pid";
 
 /// Returns the version that this process simulates.
-pub(crate) fn version() -> Result<Version, Error> {
+pub fn version() -> Result<Version, Error> {
     let wanted = std::env::var(VERSION).ok().filter(|name| !name.is_empty());
     wanted.map_or(Ok(Version::default()), |name| {
         Version::read(&name).map_err(|error| error.at(VERSION))
@@ -44,7 +44,7 @@ pub(crate) fn version() -> Result<Version, Error> {
 }
 
 /// Joins the deployment in the folder that `universe` finds, and exits when the node stops.
-pub(crate) fn run_node(
+pub fn run_node(
     settings: &ProcessSettings,
     universe: fn() -> Result<PathBuf, Error>,
 ) -> Result<(), Error> {

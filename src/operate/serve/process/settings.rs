@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::operate::serve::programs::read_conf;
-use crate::support::files::load_text;
+use crate::serve::programs::read_conf;
 use engine::base::Error;
 use engine::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
 use engine::resp::quote;
+use support::load_text;
 
 /// Directives that have no effect in a scenario, but work in these programs.
 const PROCESS_DIRECTIVES: [&str; 9] = [
@@ -24,7 +24,7 @@ const PROCESS_DIRECTIVES: [&str; 9] = [
 
 /// A parsed command line.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct ServerArguments {
+pub struct ServerArguments {
     file: Option<String>,
     pub reads_stdin: bool,
     /// The command-line options, converted to lines of a configuration file.
@@ -33,7 +33,7 @@ pub(crate) struct ServerArguments {
 }
 
 /// redis: server.c main, checkForSentinelMode @7.0.15
-pub(crate) fn parse_command_line(name: &str, words: &[String]) -> ServerArguments {
+pub fn parse_command_line(name: &str, words: &[String]) -> ServerArguments {
     let is_sentinel = name == "redis-sentinel" || words.iter().any(|word| word == "--sentinel");
     let mut line = ServerArguments { is_sentinel, ..ServerArguments::default() };
     let mut rest = words;
@@ -65,7 +65,7 @@ pub(crate) fn parse_command_line(name: &str, words: &[String]) -> ServerArgument
 }
 
 /// The configuration of a process.
-pub(crate) struct ProcessSettings {
+pub struct ProcessSettings {
     pub is_sentinel: bool,
     /// Absolute path of the configuration file.
     pub file: Option<PathBuf>,

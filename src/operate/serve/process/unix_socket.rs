@@ -7,7 +7,7 @@ use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::thread;
 
-use crate::operate::serve::programs::loopback_address;
+use crate::serve::programs::loopback_address;
 use engine::params::Config;
 
 /// Listens on the configured socket, if there is one, and returns its path.

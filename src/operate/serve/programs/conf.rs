@@ -4,7 +4,7 @@ use std::fs;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use crate::operate::serve::addresses::check_program_sockets;
+use crate::serve::addresses::check_program_sockets;
 use engine::base::{Error, Lang};
 use engine::params::{ConfFile, Config, Setting, parse_conf, parse_sentinel_conf};
 use engine::redis::rules::Version;

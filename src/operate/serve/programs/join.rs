@@ -8,8 +8,8 @@ use mio::Token;
 
 use super::conf::{binds_ipv6_loopback, loopback_address, read_conf, read_users};
 use super::{JoinedProgram, MOST_PROGRAMS, is_spare};
-use crate::operate::serve::addresses::socket_address;
-use crate::operate::serve::{Server, disk::NodeFolder, listener::Listener};
+use crate::serve::addresses::socket_address;
+use crate::serve::{Server, disk::NodeFolder, listener::Listener};
 use engine::base::{Error, Id as _};
 use engine::redis::access::Access;
 use engine::redis::rules::{Rules, Version};
@@ -51,7 +51,7 @@ impl<'a> JoinRequest<'a> {
 
 impl Server {
     /// Starts the node of a simulated `redis-server` or `redis-sentinel` program.
-    pub(in crate::operate::serve) fn join(
+    pub(in crate::serve) fn join(
         &mut self,
         connection: u32,
         args: &[String],

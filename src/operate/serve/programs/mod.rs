@@ -17,13 +17,13 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::universe::{Address, Claim};
 use super::{CHECK_INTERVAL, Options, Server, disk::NodeFolder};
-use crate::scenario::Source;
-use crate::support::platform::process::is_stopped;
 use engine::base::{Error, Id as _, Quantiles};
 use engine::redis::tools::clients::session::ClientAction;
 use engine::resp::Value;
 use engine::trace::{Fact, HostId, log::Logger};
 use engine::world::plan::{Action, NodeSpec, Plan};
+use scenario::Source;
+use support::process::is_stopped;
 
 #[cfg(unix)]
 pub(crate) use conf::{loopback_address, read_conf};

@@ -1,23 +1,23 @@
 //! Finds and rehearses the changes that remove the single points of failure of a cluster.
 
 use super::{FatalCounts, MAX_MOVES};
-use crate::operate::what_if::evidence::Evidence;
-use crate::operate::what_if::grow::{add_host, add_masters};
-use crate::operate::what_if::instance::Instances as _;
-use crate::operate::what_if::moves::repair_while;
-use crate::operate::what_if::procedure::cluster::{ClusterChange, rehearse};
-use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
-use crate::operate::what_if::proof::Proof;
-use crate::operate::what_if::shards::Shards;
-use crate::operate::what_if::survey::{Observer as _, Survey};
-use crate::operate::what_if::weakening::{Weakening, worst_weakening};
-use crate::operate::what_if::{Class, Layout};
-use crate::support::job::Job;
+use crate::what_if::evidence::Evidence;
+use crate::what_if::grow::{add_host, add_masters};
+use crate::what_if::instance::Instances as _;
+use crate::what_if::moves::repair_while;
+use crate::what_if::procedure::cluster::{ClusterChange, rehearse};
+use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::what_if::proof::Proof;
+use crate::what_if::shards::Shards;
+use crate::what_if::survey::{Observer as _, Survey};
+use crate::what_if::weakening::{Weakening, worst_weakening};
+use crate::what_if::{Class, Layout};
 use engine::base::Error;
+use support::Job;
 
 /// Commands that remove single points of failure, and how well they work in simulations.
 #[derive(Default)]
-pub(crate) struct ClusterAdvice {
+pub struct ClusterAdvice {
     pub plan: Option<RehearsedProcedure>,
     pub rejection: Option<Rejection>,
     /// Whether a third host is needed. With only two hosts, one of them always runs at least half
@@ -38,7 +38,7 @@ struct Rearrangement {
 
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
 /// previously fatal failures again.
-pub(crate) fn find_advice(
+pub fn find_advice(
     survey: &Survey<'_>,
     node_timeout: u64,
     evidence: &Evidence,
@@ -101,6 +101,6 @@ fn fatal_count(layout: &Layout) -> usize {
     units.iter().filter(|unit| shards.summarise_loss(&unit.nodes).class == Class::Fatal).count()
 }
 
-pub(crate) fn is_master_down(layout: &Layout) -> bool {
+pub fn is_master_down(layout: &Layout) -> bool {
     layout.voters().any(|k| !layout.is_running(k))
 }

@@ -9,7 +9,7 @@ const MAX_MOVES: usize = 200;
 
 /// The number of single points of failure before and after the changes.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct FatalCounts {
+pub struct FatalCounts {
     pub before: usize,
     pub after: usize,
 }

@@ -2,13 +2,13 @@
 //! sentinels.
 
 use super::MAX_MOVES;
-use crate::operate::what_if::evidence::Evidence;
-use crate::operate::what_if::procedure::sentinel::procedure;
-use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
-use crate::operate::what_if::proof::Proof;
-use crate::operate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
-use crate::operate::what_if::sentinels::Watch;
-use crate::support::job::Job;
+use crate::what_if::evidence::Evidence;
+use crate::what_if::procedure::sentinel::procedure;
+use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::what_if::proof::Proof;
+use crate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
+use crate::what_if::sentinels::Watch;
+use support::Job;
 
 /// The seed of the simulations that confirm the changes.
 const PROOF_SEED: u64 = 1;
@@ -16,7 +16,7 @@ const PROOF_SEED: u64 = 1;
 /// Suggested changes that remove single points of failure, and how well the changes work in
 /// simulations.
 #[derive(Default)]
-pub(crate) struct SentinelAdvice {
+pub struct SentinelAdvice {
     pub plan: Option<RehearsedProcedure>,
     pub rejection: Option<Rejection>,
     /// Number of single points of failure that remain.
@@ -30,7 +30,7 @@ pub(crate) struct SentinelAdvice {
 }
 
 /// Finds changes that remove single points of failure, and rehearses them.
-pub(crate) fn find_advice(watch: &Watch, evidence: &Evidence, job: &Job) -> SentinelAdvice {
+pub fn find_advice(watch: &Watch, evidence: &Evidence, job: &Job) -> SentinelAdvice {
     let (changes, after) = repair(watch, MAX_MOVES);
     if changes.is_empty() {
         return no_advice(watch);
@@ -50,7 +50,7 @@ pub(crate) fn find_advice(watch: &Watch, evidence: &Evidence, job: &Job) -> Sent
     }
 }
 
-pub(crate) fn no_advice(watch: &Watch) -> SentinelAdvice {
+pub fn no_advice(watch: &Watch) -> SentinelAdvice {
     SentinelAdvice {
         fatal: fatal_count(watch),
         fatal_after_failover: fatal_after_failover(watch),
@@ -59,6 +59,6 @@ pub(crate) fn no_advice(watch: &Watch) -> SentinelAdvice {
 }
 
 /// Returns the number of single points of failure after the least fortunate failover.
-pub(crate) fn fatal_after_failover(watch: &Watch) -> usize {
+pub fn fatal_after_failover(watch: &Watch) -> usize {
     after_failovers(watch).iter().map(fatal_count).max().unwrap_or(0)
 }

@@ -4,16 +4,16 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-use crate::support::files::too_large;
 use engine::base::tr;
 use engine::resp::{ReplyReader, Value, encode_command};
+use support::too_large;
 
 /// Maximum size of a reply. CLUSTER NODES of 1,000 nodes has a fraction of this.
 const MAX_REPLY_BYTES: usize = 2 << 20;
 
 /// It is unusable after an error.
 #[derive(Debug)]
-pub(crate) struct Connection {
+pub struct Connection {
     stream: TcpStream,
     reader: ReplyReader,
     timeout: Duration,

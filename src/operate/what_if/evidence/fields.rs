@@ -3,7 +3,7 @@
 use super::read::NumberedLine;
 use super::{Fields, HELLO, count_field, records};
 use engine::redis_output::parse_info;
-use engine::redis_output::paste::{Kind, Question, kind_of_line};
+use support::paste::{Kind, Question, kind_of_line};
 
 /// Removes the replies to INFO and CLUSTER INFO from `lines`, and returns the fields of each.
 pub(super) fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) -> Vec<Fields> {

@@ -6,14 +6,14 @@ use std::iter;
 use super::records::records;
 use super::trouble::{TroubleLine, trouble};
 use super::{Address, Fields, Silence, Witness};
-use crate::slot::SLOTS;
 use engine::base::{Bilingual, Error, tr};
-use engine::redis_output::paste::Exchange;
 use engine::redis_output::{NodeName, NodesText};
+use slot::SLOTS;
+use support::paste::Exchange;
 
 /// A sign that a part of the text is missing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Gap {
+pub enum Gap {
     /// A table of nodes ends in the middle of this line.
     PartialRow(usize),
     /// The table that ends in this line lacks nodes.

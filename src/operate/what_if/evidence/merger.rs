@@ -6,7 +6,7 @@ use super::permissions::Permissions;
 use super::records::NumberedRecord;
 use super::{Address, Complaint, Fields, RecordFlag, Silence, Witness};
 use engine::redis_output::NodeName;
-use engine::redis_output::paste::{Question, View};
+use support::paste::{Question, View};
 
 /// What a prompt says about the process that replied. The default says nothing.
 #[derive(Clone, Debug, Default)]

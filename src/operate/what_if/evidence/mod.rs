@@ -22,26 +22,26 @@ mod values;
 
 use std::collections::BTreeMap;
 
-pub(crate) use connection::Connection;
+pub use connection::Connection;
 use engine::base::{Bilingual, Error, error, text, tr};
-pub(crate) use engine::redis_output::Address;
-use engine::redis_output::paste::CliLogin;
+pub use engine::redis_output::Address;
 use engine::redis_output::{NodeName, NodesText};
-pub(crate) use gap::Gap;
-pub(crate) use permissions::Hindrance;
-pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
+pub use gap::Gap;
+pub use permissions::Hindrance;
+pub use read::{Reading, is_about_sentinels, missing_replies_error};
 pub(crate) use records::{NumberedRecord, Records};
 pub(crate) use skim::skim;
 pub(crate) use slots::{SlotClaims, count_field, counted_keys};
+use support::paste::CliLogin;
 pub(crate) use trouble::HUNG;
-pub(crate) use values::{Eviction, Fields, RecordFlag, Role};
+pub use values::{Eviction, Fields, RecordFlag, Role};
 
 /// The channel to which each sentinel subscribes on each server. It is also the name of the field
 /// that holds the number of its subscribers.
 pub(crate) const HELLO: &str = "__sentinel__:hello";
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Evidence {
+pub struct Evidence {
     /// One for each process that was asked, in the order of the text. A later reply of a process
     /// replaces its earlier reply to the same command.
     pub witnesses: Vec<Witness>,
@@ -174,7 +174,7 @@ pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
 
 /// A process that was asked.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Witness {
+pub struct Witness {
     /// From the prompt, an error of redis-cli, or the `myself` line. `None` if none shows it.
     pub address: Option<Address>,
     /// Set if the latest question got no usable reply.
@@ -217,7 +217,7 @@ impl Witness {
 
 /// Why a process gave no usable reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Silence {
+pub enum Silence {
     /// Its host refused the connection, so the process is not running.
     Refused,
     /// It accepted the connection, but did not reply in time.
@@ -247,7 +247,7 @@ impl Silence {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Complaint {
+pub struct Complaint {
     /// Starts at 1.
     pub line: usize,
     pub text: String,

@@ -8,7 +8,7 @@ use super::{HELLO, Silence, Witness};
 use engine::base::Bytes;
 use engine::redis::request::request;
 use engine::redis::users::Users;
-use engine::redis_output::paste::Question;
+use support::paste::Question;
 
 /// The requests that decide whether a sentinel can promote a server. The last three follow SLAVEOF
 /// in its transaction, which a single error aborts. Without MULTI, SLAVEOF succeeds on its own.
@@ -46,7 +46,7 @@ pub(crate) struct Permissions(pub(super) BTreeMap<String, Vec<String>>);
 
 /// Why the sentinels cannot promote a server, or why that is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Hindrance {
+pub enum Hindrance {
     /// `needs` are commands as ACL rules name them, such as `config|rewrite`, or [`HELLO`].
     Denied {
         user: String,

@@ -7,13 +7,14 @@ use super::permissions::Permissions;
 use super::records::{self, ANSWERS, NumberedRecord, has_records};
 use super::trouble::{TroubleLine, looks_like_trouble, shown, trouble};
 use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
-use crate::support::files::lookalike;
 use engine::base::{Error, error};
 use engine::params::blank_secrets;
-use engine::redis_output::paste::{CliLogin, KubernetesFile};
-use engine::redis_output::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
-use engine::redis_output::paste::{errors_without_nodes, has_nodes, kind, wrong_kind};
 use engine::redis_output::{NodesText, check_limits};
+use support::lookalike;
+use support::paste::{
+    CliLogin, Exchange, Kind, KubernetesFile, LeftOut, Pasted, Question, Transcript, Views,
+    errors_without_nodes, has_nodes, kind, wrong_kind,
+};
 
 /// A line with its number.
 pub(super) type NumberedLine<'a> = (usize, &'a str);
@@ -55,7 +56,7 @@ const DETAILS: [&str; 5] =
     ["config get", "sentinel myid", "cluster info", "cluster countkeysinslot", "pubsub"];
 
 /// Evidence, with what only reports about the text itself need.
-pub(crate) struct Reading<'a> {
+pub struct Reading<'a> {
     /// The name of the file.
     pub name: &'a str,
     pub text: &'a str,
@@ -143,7 +144,7 @@ fn is_sentinel_conf(text: &str) -> bool {
 }
 
 /// Returns the error for a text without the replies of a sentinel.
-pub(crate) fn missing_replies_error(name: &str, text: &str) -> Error {
+pub fn missing_replies_error(name: &str, text: &str) -> Error {
     match wrong_kind(text, &ANSWERS) {
         Some(mistake) => error!(
             "{mistake}, then the same with `replicas NAME` and `sentinels NAME`",
@@ -160,7 +161,7 @@ pub(crate) fn missing_replies_error(name: &str, text: &str) -> Error {
 
 /// Returns whether the text has a question to a sentinel, its reply, its INFO or its configuration
 /// file.
-pub(crate) fn is_about_sentinels(text: &str) -> bool {
+pub fn is_about_sentinels(text: &str) -> bool {
     let transcript = Transcript::new(text);
     let is_sentinel = |exchange: &Exchange<'_>| {
         let mut lines = exchange.output.clone();

@@ -13,18 +13,18 @@ use std::{iter, slice};
 use serde::de::IgnoredAny;
 
 use super::Fields;
-use crate::support::files::lookalike::plain;
 use engine::base::{Bilingual, Error, text};
 use engine::params::blank_secrets;
-use engine::redis_output::paste::{Kind, join_lines, kind};
 use engine::redis_output::{Form, ListKind, Token, Tokens};
+use support::lookalike::plain;
+use support::paste::{Kind, join_lines, kind};
 
 /// The line number on which a process's record starts, and its fields keyed by name.
 pub(crate) type NumberedRecord = (usize, Fields);
 
 /// The entries in the replies of one sentinel.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Records {
+pub struct Records {
     pub numbered: Vec<NumberedRecord>,
 }
 

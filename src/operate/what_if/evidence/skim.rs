@@ -2,8 +2,8 @@
 //! breaks. That is enough for clues, but never for a verdict.
 
 use super::{Fields, Records, Witness, records};
-use crate::support::files::printable;
-use engine::redis_output::paste::Transcript;
+use support::paste::Transcript;
+use support::printable;
 
 /// The fields of a sentinel's records that clues need, in the order of its replies.
 const RECORD_FIELDS: [&str; 16] = [

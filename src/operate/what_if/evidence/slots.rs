@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Fields, Witness};
-use crate::slot::{SLOTS, SlotSet};
 use engine::redis_output::{NodeLine, NodeName};
+use slot::{SLOTS, SlotSet};
 
 const COUNT: &str = "keys in slot ";
 

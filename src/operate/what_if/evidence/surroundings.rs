@@ -1,8 +1,8 @@
 //! What the replies show of the things that no rehearsal has: other groups, hosts and files.
 
 use super::{Evidence, Fields, RecordFlag, Witness};
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::hazards::OtherGroups;
+use analysis::Directory;
+use analysis::hazards::OtherGroups;
 
 impl Evidence {
     /// Adds the login, and what decides whether a plan for `group` has a hazard.

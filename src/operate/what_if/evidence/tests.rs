@@ -1,7 +1,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::support::fuzz;
+use sampling::fuzz;
 
 fn read(text: &str) -> Evidence {
     Evidence::read("t", text).unwrap_or_else(|errors| panic!("{errors:?}\n{text}"))

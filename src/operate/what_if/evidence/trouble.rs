@@ -2,8 +2,8 @@
 //! their words. Collectors write the same lines, and [`HUNG`], for which redis-cli has none.
 
 use super::{Address, Silence};
-use crate::support::files::printable;
 use engine::params::without_echoed_arguments;
+use support::printable;
 
 /// The line that collectors write for a process that accepts a connection, but does not reply.
 pub(crate) const HUNG: &str = "Connected, but no reply in time";

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use engine::params::{Config, Source, any_directive, directive};
-use engine::redis_output::paste::PUNCTUATION;
 use engine::redis_output::{Address, subfields};
+use support::paste::PUNCTUATION;
 
 /// The fields of a reply, or of a sentinel's record, by name. A field that is missing or cannot be
 /// read has no value, so it is neither good nor bad.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Fields(BTreeMap<String, Field>);
+pub struct Fields(BTreeMap<String, Field>);
 
 #[derive(Clone, Debug)]
 struct Field {
@@ -31,14 +31,14 @@ enum Value {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     Master,
     Replica,
 }
 
 /// The keys that a `maxmemory-policy` may evict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Eviction {
+pub enum Eviction {
     Nothing,
     Expiring,
     Any,
@@ -46,7 +46,7 @@ pub(crate) enum Eviction {
 
 /// A word in the `flags` of a sentinel's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RecordFlag {
+pub enum RecordFlag {
     Master,
     Replica,
     Sentinel,

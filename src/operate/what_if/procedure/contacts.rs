@@ -1,12 +1,11 @@
 //! What the script of a procedure has to know about each process.
 
-use crate::analysis::advice::copies::{CopySource, Holding};
-use crate::analysis::advice::directory::{Contact, StateSign};
-use crate::operate::what_if::rearrange::host_name;
-use crate::support::files::printable;
+use crate::what_if::rearrange::host_name;
+use analysis::{Contact, CopySource, Holding, StateSign};
 use engine::base::{Id as _, tr};
 use engine::redis_output::{Address, is_loopback};
 use engine::trace::HostId;
+use support::printable;
 
 /// Returns the contact of an existing process. Among remote processes, a loopback address says
 /// nothing about where it runs.

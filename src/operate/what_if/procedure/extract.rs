@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::cluster::ClusterChange;
 use super::order::orphans;
-use crate::operate::what_if::grow::MIN_MASTERS;
-use crate::operate::what_if::layout::{Layout, Member};
-use crate::operate::what_if::moves::{Deed, Move};
+use crate::what_if::grow::MIN_MASTERS;
+use crate::what_if::layout::{Layout, Member};
+use crate::what_if::moves::{Deed, Move};
 
 /// An extract takes further changes until it has this many nodes.
 const ENOUGH_NODES: usize = 40;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::advice::remedy::Condition;
+use analysis::Condition;
 use engine::redis::repl::LinkState;
 use engine::trace::HostId;
 use engine::world::World;

@@ -16,22 +16,22 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::survey::Observer;
-use crate::analysis::advice::Case;
-use crate::analysis::advice::directory::{Contact, Directory};
-use crate::analysis::advice::hazards::{self, hazards};
-use crate::analysis::advice::rehearsal::Rehearsal;
-use crate::analysis::advice::remedy::{Condition, Remedy, RemedyStep, StepArgument};
-use crate::analysis::advice::script::{self, ScriptBranch, commands, listing};
-use crate::operate::what_if::evidence::Evidence;
-use crate::operate::what_if::trouble::history::scenario;
-use crate::scenario::{EPOCH_US, Scenario};
-use crate::slot::key_slot;
-use crate::support::report::Report;
+use crate::what_if::evidence::Evidence;
+use crate::what_if::trouble::history::scenario;
+use analysis::hazards::{self, hazards};
+use analysis::script::{self, ScriptBranch};
+use analysis::{
+    Case, Condition, Contact, Directory, Rehearsal, Remedy, RemedyStep, StepArgument, commands,
+    listing,
+};
 use engine::base::{Dur, Id as _, Lang, Localized, localized, tr};
 use engine::trace::{HostId, Level};
 use engine::world::World;
 use engine::world::plan::{self, Action, Plan};
 use goal::{IntendedState, serving_masters};
+use scenario::{EPOCH_US, Scenario};
+use slot::key_slot;
+use support::Report;
 
 const CAPTION: Localized = localized("The script starts here.", "脚本从这里开始。");
 const KEYS_PER_MASTER: usize = 4;
@@ -57,7 +57,7 @@ pub(crate) struct Procedure {
 }
 
 /// A procedure that has reached its goal in a simulation, with all keys.
-pub(crate) struct RehearsedProcedure {
+pub struct RehearsedProcedure {
     /// The changes, as clauses. Each may take several commands.
     pub changes: Vec<String>,
     remedy: Remedy,
@@ -69,7 +69,7 @@ pub(crate) struct RehearsedProcedure {
 }
 
 /// Why changes that would help get no script.
-pub(crate) enum Rejection {
+pub enum Rejection {
     FailedRehearsal,
     /// The steps have a hazard, which these sentences describe.
     Withheld(String),
@@ -123,7 +123,7 @@ impl RehearsedProcedure {
 
 /// The fields that a plan adds to the JSON of a report. The default stands for no plan.
 #[derive(Default, Serialize)]
-pub(crate) struct ProcedureJson {
+pub struct ProcedureJson {
     commands: Vec<String>,
     rehearsal_ms: Option<u64>,
     script: Vec<String>,

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::cluster::ClusterChange;
-use crate::operate::what_if::layout::Layout;
-use crate::operate::what_if::moves::{Deed, Move};
+use crate::what_if::layout::Layout;
+use crate::what_if::moves::{Deed, Move};
 
 /// Returns the tasks in the order that keeps the shards replicated best. Nodes join first. Slots
 /// move as late as possible, so that their new masters already have replicas.

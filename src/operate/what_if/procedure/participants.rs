@@ -2,9 +2,9 @@
 //!
 //! A [`Change`] refers to processes by their positions, which earlier changes shift or reuse.
 
-use crate::operate::what_if::instance::Instance;
-use crate::operate::what_if::rearrange::{Change, USUAL_PRIORITY};
-use crate::operate::what_if::sentinels::{Part, Process, Watch};
+use crate::what_if::instance::Instance;
+use crate::what_if::rearrange::{Change, USUAL_PRIORITY};
+use crate::what_if::sentinels::{Part, Process, Watch};
 use engine::base::Id as _;
 use engine::trace::HostId;
 

@@ -8,7 +8,7 @@ use super::node::{ObservedNode, Presence};
 use super::symptom::{Symptom, describe_memory};
 use super::table::roughly;
 use super::takeover::lost_master;
-use crate::analysis::explain::gate::Gate;
+use analysis::Gate;
 use engine::base::tr;
 
 /// Returns what keeps masters from serving, and the step at which the first failover is stuck.

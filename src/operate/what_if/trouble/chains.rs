@@ -2,9 +2,8 @@
 
 use super::deployment::Deployment;
 use super::node::ObservedNode;
-use crate::scenario::mixed_cluster::MixedCluster;
-use crate::scenario::mixes::{Mix, ShardMember, mixes};
 use engine::params::Config;
+use scenario::{Mix, MixedCluster, ShardMember, mixes};
 
 impl Deployment {
     /// Returns the node that a replica names as its master.

@@ -2,8 +2,7 @@
 
 use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
-use crate::analysis::advice::copies::{CopySource, Holding};
-use crate::analysis::advice::directory::{Contact, Directory, StateSign};
+use analysis::{Contact, CopySource, Directory, Holding, StateSign};
 use engine::base::{Dur, Id as _};
 use engine::trace::HostId;
 

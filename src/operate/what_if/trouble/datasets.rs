@@ -2,8 +2,8 @@
 
 use super::deployment::Deployment;
 use super::node::Presence;
-use crate::support::report::counted;
 use engine::base::{Dur, tr};
+use support::counted;
 
 /// The times in the replies of different processes may be off by this much.
 const SLACK: Dur = Dur::secs(2);

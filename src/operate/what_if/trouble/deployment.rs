@@ -5,15 +5,14 @@ use std::sync::Arc;
 
 use super::node::ObservedNode;
 use super::replay::Replay;
-use crate::analysis::advice::SMALLEST_CLUSTER;
-use crate::analysis::advice::directory::Directory;
-use crate::operate::what_if::evidence::VERSION_CHECK;
-use crate::slot::SlotSet;
+use crate::what_if::evidence::VERSION_CHECK;
+use analysis::{Directory, SMALLEST_CLUSTER};
 use engine::base::{Dur, Id as _};
 use engine::params::Source;
 use engine::redis::rules::Rules;
 use engine::trace::HostId;
 use engine::world::plan::Formation;
+use slot::SlotSet;
 
 /// The beginnings of the settings that a rebuilt server does not take over, because they say where
 /// it runs or can be given as options.

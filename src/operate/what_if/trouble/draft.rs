@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::deployment::Deployment;
 use super::node::ObservedNode;
 use super::{Assumptions, read_deployment};
-use crate::operate::what_if::Layout;
-use crate::operate::what_if::evidence::Reading;
-use crate::operate::what_if::instance::ASKED;
-use crate::operate::what_if::sentinels::{Watch, is_sentinel};
-use crate::scenario::draft::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Sentinels, Settings};
-use crate::slot::SlotSet;
-use crate::support::report::{abbreviated_names, sentence};
+use crate::what_if::Layout;
+use crate::what_if::evidence::Reading;
+use crate::what_if::instance::ASKED;
+use crate::what_if::sentinels::{Watch, is_sentinel};
 use engine::base::{Error, Lang, error, tr};
 use engine::params::{Config, any_directive, strange_to};
 use engine::redis::rules::Version;
-use engine::redis_output::paste::without_notes;
+use scenario::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Sentinels, Settings};
+use slot::SlotSet;
+use support::paste::without_notes;
+use support::{abbreviated_names, sentence};
 
 const PRIORITY: &str = "replica-priority";
 const NO_FAILOVER: &str = "cluster-replica-no-failover";
@@ -27,7 +27,7 @@ const TOLERANCE: u16 = 20;
 ///
 /// # Errors
 /// If the replies do not describe a whole deployment.
-pub(crate) fn draft(
+pub fn draft(
     name: &str,
     text: &str,
     wanted: Option<Version>,

@@ -12,10 +12,10 @@ use super::history::{HealthyDeployment, write_to_each_master};
 use super::loss_kinds::{LossKind, LossKinds};
 use super::process::saves;
 use super::restart::{self, Restart};
-use crate::analysis::explain::sentinel::NO_NEW_CLIENTS;
-use crate::operate::what_if::Class;
-use crate::operate::what_if::evidence::{Address, Evidence};
-use crate::operate::what_if::instance::{Instance, Instances};
+use crate::what_if::Class;
+use crate::what_if::evidence::{Address, Evidence};
+use crate::what_if::instance::{Instance, Instances};
+use analysis::sentinel::NO_NEW_CLIENTS;
 use engine::base::{Dur, Id as _, tr};
 use engine::rerun::readiness::{Aftermath, Readiness, masters, readiness_without};
 use engine::rerun::{Budget, Workers};
@@ -28,7 +28,7 @@ const EVENTS: u64 = 30_000_000;
 
 /// Why a failure is fatal, although the layout would survive it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Objection {
+pub enum Objection {
     /// The shard would depend on the replica with this name.
     WeakHeir(String, Flaw),
     TooFewReplicas,
@@ -39,7 +39,7 @@ pub(crate) enum Objection {
 
 /// The default knows nothing, and objects to nothing.
 #[derive(Default)]
-pub(crate) struct Examiner {
+pub struct Examiner {
     processes: Vec<Process>,
     successions: Vec<Succession>,
     world: Option<World>,

@@ -4,9 +4,8 @@ use super::deployment::Deployment;
 use super::known::KnownTrouble;
 use super::takeover::lacks_config;
 use super::{ForecastObstacle, causes, meanings};
-use crate::analysis::advice::standing::Writes;
-use crate::analysis::explain::gate::Gate;
-use crate::operate::what_if::evidence::{Complaint, Evidence, Gap};
+use crate::what_if::evidence::{Complaint, Evidence, Gap};
+use analysis::{Gate, Writes};
 use engine::base::tr;
 
 pub(super) struct TroubleFacts {

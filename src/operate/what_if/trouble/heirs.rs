@@ -8,7 +8,7 @@ use engine::base::{Dur, tr};
 use engine::redis::sentinel::max_link_down;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Flaw {
+pub enum Flaw {
     Silent,
     Declining,
     Chained,

@@ -11,8 +11,7 @@ use super::guess::{Guess, SilentFate};
 use super::heirs::is_unlinked;
 use super::node::{LONG_SILENCE, ObservedNode, Presence, ip};
 use super::symptom::Symptom;
-use crate::analysis::advice::Case;
-use crate::scenario::{EPOCH_US, Scenario};
+use analysis::Case;
 use engine::base::{Dur, Id as _, Lang, localized};
 use engine::check::Script;
 use engine::trace::{HostId, Level};
@@ -20,6 +19,7 @@ use engine::world::files::AOF_DIR;
 use engine::world::net::NetModel;
 use engine::world::plan::{Action, Formation, Plan, Step};
 use engine::world::{DUMP, World};
+use scenario::{EPOCH_US, Scenario};
 
 const SEED: u64 = 1;
 /// The network of the nodes that have come back at another address.

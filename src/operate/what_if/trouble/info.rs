@@ -2,7 +2,7 @@
 
 use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::{can_evict, share_over_limit};
-use crate::operate::what_if::evidence::{Role, count_field};
+use crate::what_if::evidence::{Role, count_field};
 use engine::base::{Dur, Release};
 
 /// The replicas of a full cache are always a little over their limit.

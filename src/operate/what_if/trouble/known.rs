@@ -5,8 +5,8 @@ use super::deployment::Deployment;
 use super::node::ObservedNode;
 use super::symptom::Symptom;
 use super::table::roughly;
-use crate::scenario::mixes::Mix;
 use engine::base::{Dur, tr};
+use scenario::Mix;
 
 pub(super) enum KnownTrouble {
     /// Groups of nodes that own slots, and have never heard of each other.

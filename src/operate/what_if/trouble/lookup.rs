@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::deployment::Deployment;
 use super::node::ObservedNode;
 use super::statements::TopicNode;
-use crate::operate::what_if::evidence::{Address, Evidence, Fields, Witness};
+use crate::what_if::evidence::{Address, Evidence, Fields, Witness};
 use engine::base::Id as _;
 use engine::redis::Addr;
 use engine::trace::HostId;

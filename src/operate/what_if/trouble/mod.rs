@@ -51,39 +51,36 @@ mod verdict;
 mod warnings;
 mod way_out;
 
-use crate::analysis::advice::directory::Directory;
-use crate::analysis::advice::rehearsal::recovery_limit;
-use crate::analysis::advice::standing::Writes;
-use crate::analysis::advice::{Advice, advise, saved};
-use crate::operate::what_if::evidence::Evidence;
-use crate::scenario::Scenario;
-pub(crate) use clues::clues;
+use crate::what_if::evidence::Evidence;
+use analysis::{Advice, Directory, Writes, advise, recovery_limit, saved};
+pub use clues::clues;
 use deployment::Deployment;
-pub(crate) use draft::draft;
+pub use draft::draft;
 use engine::base::Dur;
 use engine::redis::rules::Version;
 use engine::rerun::{Workers, map_with};
-pub(crate) use examiner::{Examiner, Objection};
+pub use examiner::{Examiner, Objection};
 use facts::TroubleFacts;
 use guess::Guess;
 use history::{HealthyDeployment, Reconstruction};
 use known::KnownTrouble;
 use node::{LONG_SILENCE, ObservedNode};
 pub(crate) use node::{PORT, ip};
-pub(crate) use question::FollowUp;
-pub(crate) use report::TroubleJson;
-pub(crate) use restart::{Restart, RestartLoss};
+pub use question::FollowUp;
+pub use report::TroubleJson;
+pub use restart::{Restart, RestartLoss};
+use scenario::Scenario;
 use statements::ReplyDifference;
 
 /// The largest number of processes for which a deployment is rebuilt.
 pub const MAX_REBUILT: usize = 100;
 
 /// The values of `cluster-node-timeout` that can be simulated.
-pub(crate) const NODE_TIMEOUTS_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
+pub const NODE_TIMEOUTS_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
 
 /// Defaults for facts that the evidence does not show.
 #[derive(Clone, Debug)]
-pub(crate) struct Assumptions {
+pub struct Assumptions {
     pub version: Version,
     /// Whether that version also replaces those in the replies.
     pub overrides_versions: bool,
@@ -93,14 +90,14 @@ pub(crate) struct Assumptions {
 }
 
 /// What the replies show of a deployment's present state.
-pub(crate) enum Present {
+pub enum Present {
     /// Nothing that the replies show is known to be trouble.
     Calm(Calm),
     Troubled(Box<Trouble>),
 }
 
 #[derive(Default)]
-pub(crate) struct Calm {
+pub struct Calm {
     /// The questions that processes have refused, as notes.
     pub refusals: Vec<String>,
     /// The mixes of versions that a failover would break, as sentences.
@@ -108,7 +105,7 @@ pub(crate) struct Calm {
     deployment: Option<Box<Deployment>>,
 }
 
-pub(crate) struct Trouble {
+pub struct Trouble {
     deployment: Deployment,
     verdict: Writes,
     facts: TroubleFacts,

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::analysis::advice::directory::Contact;
-use crate::operate::what_if::evidence::{Address, Evidence, Fields, Silence, Witness};
-use crate::slot::SlotSet;
+use crate::what_if::evidence::{Address, Evidence, Fields, Silence, Witness};
+use analysis::Contact;
 use engine::base::Dur;
 use engine::params::{Config, Source};
 use engine::redis::rules::{Rules, Version};
 use engine::world::plan::{NodeSpec, Start};
+use slot::SlotSet;
 
 pub(crate) const PORT: u16 = 6379;
 const NODES_PER_SUBNET: usize = 250;

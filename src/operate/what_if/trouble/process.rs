@@ -4,9 +4,9 @@ use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
 use super::table::roughly;
-use crate::operate::what_if::evidence::Role;
-use crate::support::report::grouped;
+use crate::what_if::evidence::Role;
 use engine::base::tr;
+use support::grouped;
 
 pub(super) struct ProcessRow<'a> {
     pub name: &'a str,

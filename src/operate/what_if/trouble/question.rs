@@ -2,12 +2,11 @@
 
 use super::deployment::Deployment;
 use super::node::ObservedNode;
-use crate::operate::what_if::evidence::{Asked, questions};
-use crate::support::files::shell_quote;
-use crate::support::report::{Report, Tone};
+use crate::what_if::evidence::{Asked, questions};
 use engine::base::tr;
+use support::{Report, Tone, shell_quote};
 
-/// Prints a prompt and the reply, as [`crate::operate::what_if::evidence`] reads them.
+/// Prints a prompt and the reply, as [`crate::what_if::evidence`] reads them.
 const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
 const ANY_ADDRESS: &str = "HOST:PORT";
 /// With more nodes, a script that discovers them is shorter.
@@ -18,7 +17,7 @@ const MAX_SLOTS: u16 = 8;
 const WIDTH: usize = 76;
 
 #[derive(serde::Serialize)]
-pub(crate) struct FollowUp {
+pub struct FollowUp {
     /// A running process that knows all others, for `what-if`.
     pub url: String,
     /// A script that asks every process. Empty if there are too many.

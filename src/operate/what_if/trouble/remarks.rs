@@ -2,10 +2,9 @@
 
 use super::deployment::Deployment;
 use super::takeover::declines;
-use crate::analysis::advice::RepairPlan;
-use crate::analysis::advice::remedy::{RemedyStep, StepArgument};
-use crate::support::files::shell_quote;
+use analysis::{RemedyStep, RepairPlan, StepArgument};
 use engine::base::{Id as _, tr};
+use support::shell_quote;
 
 pub(super) fn all(deployment: &Deployment, plans: &[RepairPlan]) -> Vec<String> {
     let steps = Vec::from_iter(plans.iter().flat_map(|plan| &plan.remedy.steps));

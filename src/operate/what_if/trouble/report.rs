@@ -11,19 +11,16 @@ use super::{
     FollowUp, ForecastObstacle, MAX_REBUILT, Outlook, RehearsedAdvice, Trouble, remarks, table,
     warnings, way_out,
 };
-use crate::analysis::advice::Recommendation;
-use crate::analysis::advice::json::{AdviceJson, CitationJson};
-use crate::analysis::advice::script::commands;
-use crate::analysis::advice::standing::Standing;
-use crate::support::report::{Report, Tone, sentence};
+use analysis::{AdviceJson, CitationJson, Recommendation, Standing, commands};
 use engine::base::{Dur, tr};
+use support::{Report, Tone, sentence};
 
 /// The number of further facts that a report lists without `-v`.
 const MAX_FACTS: usize = 3;
 
 /// The fields are in alphabetical order, like those of [`AdviceJson`].
 #[derive(Serialize)]
-pub(crate) struct TroubleJson<'a> {
+pub struct TroubleJson<'a> {
     advice: Option<AdviceJson>,
     ask_again_ms: Option<u64>,
     cause: &'a str,

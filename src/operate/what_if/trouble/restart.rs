@@ -23,7 +23,7 @@ const WRITE_TIME: Dur = Dur::secs(2);
 /// What a shard loses if its master restarts. The worst comes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RestartLoss {
+pub enum RestartLoss {
     Nothing,
     /// The writes since the last dump.
     RecentWrites,
@@ -31,7 +31,7 @@ pub(crate) enum RestartLoss {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Restart {
+pub struct Restart {
     pub master: String,
     pub loses: RestartLoss,
 }

@@ -1,9 +1,9 @@
 //! The reasons to refuse writes that a server's INFO shows.
 
-use crate::operate::what_if::evidence::{Eviction, Fields, Role};
-use crate::support::files::size;
+use crate::what_if::evidence::{Eviction, Fields, Role};
 use engine::base::tr;
 use engine::service::Refusal;
+use support::size;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Symptom {

@@ -2,8 +2,8 @@
 
 use super::deployment::Deployment;
 use super::process::{ProcessRow, ProcessState, Saves, rows};
-use crate::support::report::{Cell, Column, Report, Table, Tone, grouped};
 use engine::base::{Dur, tr};
+use support::{Cell, Column, Report, Table, Tone, grouped};
 
 /// The number of rows without `-v`.
 const MAX_ROWS: usize = 12;

@@ -2,9 +2,7 @@
 
 use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
-use crate::analysis::explain::gate::Gate;
-use crate::analysis::explain::obstacle::{Drawback, Heir, LostMaster, Votes};
-use crate::analysis::explain::watch::votes_needed;
+use analysis::{Drawback, Gate, Heir, LostMaster, Votes, votes_needed};
 
 pub(super) fn lost_master(deployment: &Deployment, master: usize) -> LostMaster {
     let view = &deployment.nodes[master].peer_view;

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use super::{Assumptions, Present};
-use crate::operate::what_if::Layout;
-use crate::operate::what_if::evidence::Reading;
-use crate::operate::what_if::sentinels::{Watch, is_sentinel};
-use crate::support::sweep;
+use crate::what_if::Layout;
+use crate::what_if::evidence::Reading;
+use crate::what_if::sentinels::{Watch, is_sentinel};
 use engine::base::{Lang, Rng};
 use engine::redis::rules::Version;
+use sampling::sweep;
 
 /// The text before and after a remark.
 type Style = (&'static str, &'static str);
@@ -68,7 +68,7 @@ const REMARKS: &[&str] = &[
 ];
 
 fn fixtures() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/fixtures")
 }
 
 /// Returns the names and the texts of all pastes.

@@ -3,8 +3,8 @@
 use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
-use crate::analysis::advice::standing::Writes;
-use crate::slot::{SLOTS, SlotSet};
+use analysis::Writes;
+use slot::{SLOTS, SlotSet};
 
 /// The errors with which a server turns away every client, not just the one that asked.
 const GENERAL_ERRORS: [&str; 4] = ["BUSY", "LOADING", "MISCONF", "ERR max number of clients"];

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::deployment::Deployment;
 use super::node::Presence;
 use super::takeover::declines;
-use crate::support::report::{abbreviated_names, counted};
 use engine::base::tr;
+use support::{abbreviated_names, counted};
 
 /// Returns whole sentences.
 pub(super) fn all(deployment: &Deployment) -> Vec<String> {

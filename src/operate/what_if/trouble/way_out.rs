@@ -5,7 +5,7 @@ use super::known::KnownTrouble;
 use super::sentinel::MASTER;
 use super::symptom::Symptom;
 use super::takeover::lost_master;
-use crate::analysis::explain::obstacle::{Drawback, Obstacle};
+use analysis::{Drawback, Obstacle};
 use engine::base::tr;
 
 /// Returns whole sentences. It is empty if the replies show no cause that has a cure.

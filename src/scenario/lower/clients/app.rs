@@ -5,8 +5,8 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::{DEFAULT_RATE, LIBRARY, timeout};
-use crate::scenario::lower::{Lower, errors::out_of_range, span};
-use crate::scenario::schema::{self, Arrivals, ReadFromWord, SpreadWord};
+use crate::lower::{Lower, errors::out_of_range, span};
+use crate::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 use engine::base::{Dur, tr};
 use engine::redis::tools::clients::workload::{Keys, Load, Spread};
 use engine::redis::tools::clients::{AppSpec, ClientSpec, Endpoint, LibraryRules, ReadFrom};

@@ -8,16 +8,15 @@ use serde_spanned::Spanned;
 
 use super::errors::too_many;
 use super::{Lower, NODE_EXAMPLE, span};
-use crate::scenario::table::Name;
-use crate::scenario::{Secrets, schema};
-use crate::slot::key_slot;
-use crate::support::files;
+use crate::table::Name;
+use crate::{Secrets, schema};
 use engine::base::Address;
 use engine::base::{Dur, Error, Localized, localized, tr};
 use engine::params::unknown;
 use engine::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use engine::redis::tools::clients::{ClientSpec, session::Session};
 use engine::world::plan::{ClientPlan, NodeSpec, Place};
+use slot::key_slot;
 
 pub const MAX_CLIENTS: usize = 1000;
 pub(super) const CLIENTS: Localized = localized("clients", "客户端");
@@ -265,10 +264,10 @@ fn timeout(time: &Spanned<schema::Time>) -> Dur {
 }
 
 fn read_session(path: &Path, secrets: &Secrets) -> Result<Session, Error> {
-    let text = secrets.in_session(&files::load_text(path, MAX_SESSION_BYTES)?.text);
+    let text = secrets.in_session(&support::load_text(path, MAX_SESSION_BYTES)?.text);
     Session::read(&text).map_err(|(line, wrong)| {
         let typed = text.lines().nth(line - 1).unwrap_or_default();
         let message = tr!("line {line}: {wrong}", "第 {line} 行：{wrong}");
-        Error::new(files::lookalike::with_fix(message, typed))
+        Error::new(support::lookalike::with_fix(message, typed))
     })
 }

@@ -16,7 +16,7 @@ use super::lookalike;
 use engine::base::tr;
 
 pub use super::number::whole_number;
-pub(crate) use shape::normalized_name;
+pub use shape::normalized_name;
 pub use shape::{Header, Shape};
 
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
@@ -244,8 +244,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
     use engine::base::Error;
+    use sampling::fuzz;
 
     const WANTED: [&[&str]; 3] = [&["node"], &["host"], &["rack"]];
 

@@ -8,7 +8,7 @@ use encoding_rs::Encoding;
 use memchr::memrchr2;
 
 use super::{LineEnds, Recorder, Row, Rows, SAMPLE_BYTES};
-use crate::support::files::{lookalike, read::guess_encoding};
+use crate::files::{lookalike, read::guess_encoding};
 
 /// Number of rows to search for the header, since an export may have titles and notes above it.
 const MAX_HEADER_ROW: usize = 10;
@@ -213,7 +213,7 @@ fn names_in(text: &str, wanted: &[&[&str]]) -> Vec<String> {
 
 /// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
 /// `size_in_bytes`.
-pub(crate) fn normalized_name(cell: &str) -> String {
+pub fn normalized_name(cell: &str) -> String {
     let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
     text.split(['(', '[']).next().unwrap_or("").trim().to_string()
 }

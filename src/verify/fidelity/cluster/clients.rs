@@ -3,14 +3,14 @@
 
 use super::timing::LATE_BESIDE_CLIENTS;
 use super::{Recorder, round1};
-use crate::slot::key_slot;
-use crate::verify::fidelity::script::Script as _;
+use crate::fidelity::script::Script as _;
 use engine::base::Address;
 use engine::base::{Dur, Rng};
 use engine::redis::tools::cli::Admin;
 use engine::redis::tools::clients::{Answer, Client, ClientSpec, Outcome, Write};
 use engine::trace::HostId;
 use engine::world::{host::Program, plan::Action};
+use slot::key_slot;
 
 /// How often the victim's replicas and the other masters are probed.
 pub(super) const FAST_PROBE: Dur = Dur::ms(10);

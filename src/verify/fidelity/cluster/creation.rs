@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::timing::{REQUEST, VIEW};
 use super::{Recorder, WAIT_LIMIT_MS, max, min, round1};
-use crate::slot::SLOTS;
-use crate::verify::fidelity::script::Script as _;
+use crate::fidelity::script::Script as _;
 use engine::base::{Dur, SimTime};
 use engine::redis::bus::{node::Flags, packet::Kind};
 use engine::trace::HostId;
+use slot::SLOTS;
 
 /// The wall-clock times in ms at which the script first saw each step of the creation.
 #[derive(Default)]

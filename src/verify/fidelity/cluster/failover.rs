@@ -3,7 +3,7 @@
 use super::polling::Rejoined;
 use super::timing::{HALF_AFTER_SLEEP, LOGS_BESIDE_TAKEOVER, REQUEST, SERVER_GOES_ON, VIEW};
 use super::{FactFilter, Recorder, round1};
-use crate::verify::fidelity::script::{KILL, Script as _};
+use crate::fidelity::script::{KILL, Script as _};
 use engine::base::Dur;
 use engine::redis::tools::clients::Outcome;
 use engine::trace::{Fact, HostId};

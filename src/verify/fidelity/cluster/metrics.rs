@@ -1,7 +1,7 @@
 //! The metrics that several scenarios record.
 
 use super::{Recorder, is_win, max, min, round1};
-use crate::verify::fidelity::script::Script as _;
+use crate::fidelity::script::Script as _;
 use engine::redis::data::keyspace::Object;
 use engine::trace::{Fact, HostId};
 

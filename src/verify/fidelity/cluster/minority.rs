@@ -2,7 +2,7 @@
 
 use super::polling::Rejoined;
 use super::{FactFilter, Recorder, WAIT_LIMIT_MS, is_win, max, min};
-use crate::verify::fidelity::script::Script as _;
+use crate::fidelity::script::Script as _;
 use engine::base::Dur;
 use engine::redis::tools::clients::Outcome;
 use engine::trace::{Fact, HostId};

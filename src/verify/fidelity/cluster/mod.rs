@@ -25,16 +25,16 @@ mod words;
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::script::Script;
-use crate::lab::measure::round1;
 use engine::base::{Dur, Quantiles, Rng};
 use engine::trace::{Fact, HostId, Level, NodeId};
 use engine::world::World;
 use engine::world::plan::{Plan, Start};
+use lab::round1;
 use setup::Procedure;
 use timing::FIRST_LOGS;
 
 pub use super::script::Trial;
-pub use crate::lab::measure::Metrics;
+pub use lab::Metrics;
 pub use setup::{SCENARIOS, Setup};
 
 /// How long the script waits for the cluster to become stable, or for a node to rejoin it.
@@ -302,8 +302,9 @@ mod tests {
         for (scenario, variant) in
             [("S3", "pause"), ("S4", "manual"), ("S4", "takeover"), ("S6", "partition")]
         {
-            let path = format!("{}/scenarios/oracle/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
-            let plan = crate::scenario::load(std::path::Path::new(&path)).expect("a scenario").plan;
+            let path =
+                format!("{}/../../scenarios/oracle/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
+            let plan = scenario::load(std::path::Path::new(&path)).expect("a scenario").plan;
             let setup = Setup::new(scenario, plan);
             let mut r = Recorder::new(&setup, 1);
             assert!(r.form() && r.run(variant), "{scenario}");

@@ -2,7 +2,7 @@
 
 use super::timing::{REQUEST, REQUEST_AFTER_SLEEP, VIEW};
 use super::{Recorder, WAIT_LIMIT_MS};
-use crate::verify::fidelity::script::Script as _;
+use crate::fidelity::script::Script as _;
 use engine::base::Dur;
 use engine::trace::{Fact, HostId, NodeId};
 use engine::world::probe;

@@ -4,9 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::timing::REQUEST;
 use super::{Recorder, round1};
-use crate::lab::stats;
-use crate::slot::{SLOTS, key_slot};
-use crate::verify::fidelity::script::{Script as _, round2};
+use crate::fidelity::script::{Script as _, round2};
 use engine::base::Address;
 use engine::base::Dur;
 use engine::redis::Addr;
@@ -14,6 +12,7 @@ use engine::redis::data::keyspace::Object;
 use engine::redis::tools::clients::setter::{Answers, Pick, Setter, Spec};
 use engine::trace::{EpochCause, Fact, HostId};
 use engine::world::host::Program;
+use slot::{SLOTS, key_slot};
 
 /// The data to move, and the clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -267,9 +266,9 @@ impl Recorder<'_> {
     fn put_latencies(&mut self, writer: &ReshardWriter) {
         let latencies = &self.setter_at(writer.host).latencies[writer.earlier_latencies..];
         let ms = Vec::from_iter(latencies.iter().map(|time| time.0 as f64 / 1000.0));
-        let ms = stats::sorted(&ms);
+        let ms = lab::sorted(&ms);
         let prefix = if writer.pick == Pick::Chaser { "chaser" } else { "write" };
         self.put(format!("{prefix}_latency_max_ms"), ms.last().copied().map(round1));
-        self.put(format!("{prefix}_latency_p50_ms"), stats::quantile(&ms, 0.5).map(round2));
+        self.put(format!("{prefix}_latency_p50_ms"), lab::quantile(&ms, 0.5).map(round2));
     }
 }

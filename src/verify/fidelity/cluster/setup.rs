@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use super::{Recorder, reshard, words::Unread};
-use crate::lab::samples::Samples;
-use crate::lab::stats::{quantile, sorted};
-use crate::verify::fidelity::recording::{Params, Recording};
-use crate::verify::fidelity::script::{Script as _, Trial, empty_plan};
+use crate::fidelity::recording::{Params, Recording};
+use crate::fidelity::script::{Script as _, Trial, empty_plan};
 use engine::base::Address;
 use engine::base::{Dur, Quantiles};
 use engine::params::{Config, LogLevel, Source};
 use engine::world::plan::{Formation, NodeSpec, Plan, Start};
+use lab::{Samples, quantile, sorted};
 
 /// The deployment and the parameters of a recording, with the recorder's defaults.
 #[derive(Clone, Debug)]

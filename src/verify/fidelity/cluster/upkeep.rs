@@ -6,7 +6,7 @@ use super::clients::FAST_PROBE;
 use super::log::LoggedFact;
 use super::timing::{HALF_AFTER_SLEEP, REQUEST};
 use super::{Recorder, WAIT_LIMIT_MS, is_win, round1};
-use crate::verify::fidelity::script::{Script as _, median};
+use crate::fidelity::script::{Script as _, median};
 use engine::base::Dur;
 use engine::trace::{Fact, HostId};
 

@@ -4,7 +4,7 @@
 
 use serde::Deserialize;
 
-use crate::verify::fidelity::recording::Recording;
+use crate::fidelity::recording::Recording;
 
 /// The kinds of log lines that the recorder didn't recognise.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -5,8 +5,8 @@ use std::{cell::Cell, fmt, io};
 use serde::de;
 
 use super::MAX_BYTES;
-use crate::support::report::wrap::shorten;
 use engine::base::{Error, Localized, tr};
+use support::shorten;
 
 /// How much of a line is shown on each side of an error.
 const CHARS_BEFORE: usize = 36;
@@ -35,7 +35,7 @@ impl fmt::Display for RecordingError {
 
 impl RecordingError {
     /// Returns the error in the form that the program prints.
-    pub(crate) fn message(&self) -> Error {
+    pub fn message(&self) -> Error {
         Error::new(self.problem() + &self.surroundings()).with_help(self.help.as_str())
     }
 

@@ -18,12 +18,12 @@ use std::path::Path;
 
 use serde_json::value::RawValue;
 
-use crate::lab::{samples::Samples, stats};
-use crate::support::files::open_input;
 use engine::redis::release::Release;
 pub use error::RecordingError;
 use error::Unusable;
+use lab::Samples;
 use parse::{list_or_null, whole};
+use support::open_input;
 
 /// Maximum size of a recording.
 pub const MAX_BYTES: u64 = 256 * 1024 * 1024;
@@ -163,8 +163,8 @@ impl Recording {
     /// its machine was.
     pub fn loop_lag_ms(&self) -> Option<(f64, f64)> {
         let lags: Vec<f64> = self.trials.iter().filter_map(|t| t.loop_lag_ms).collect();
-        let lags = stats::sorted(&lags);
-        Some((stats::quantile(&lags, 0.5)?, stats::quantile(&lags, 1.0)?))
+        let lags = lab::sorted(&lags);
+        Some((lab::quantile(&lags, 0.5)?, lab::quantile(&lags, 1.0)?))
     }
 }
 
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
     use engine::base::Rng;
 
-    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/oracle");
 
     fn fixture(name: &str) -> Recording {
         Recording::read(&Path::new(FOLDER).join(name)).unwrap_or_else(|e| panic!("{e}"))
@@ -263,11 +263,11 @@ mod tests {
         let theirs = doc["summary"]["kill"].as_object().unwrap();
         assert!(theirs.len() > 20);
         for (name, s) in theirs {
-            let v = stats::sorted(&ours.variants["kill"].metrics[name]);
+            let v = lab::sorted(&ours.variants["kill"].metrics[name]);
             assert_eq!(s["n"], v.len());
             for (field, q) in [("p10", 0.1), ("p50", 0.5), ("p90", 0.9), ("min", 0.0), ("max", 1.0)]
             {
-                let got = stats::quantile(&v, q).unwrap();
+                let got = lab::quantile(&v, q).unwrap();
                 let want = s[field].as_f64().unwrap();
                 assert!((got - want).abs() <= 0.0551, "{name} {field}: {got} {want}");
             }

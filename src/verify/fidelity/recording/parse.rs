@@ -7,7 +7,6 @@ use serde_json::value::RawValue;
 
 use super::error::{RecordingError, Unusable, escape, reject};
 use super::{Params, Recording, Trial};
-use crate::lab::stats;
 use engine::base::{Localized, localized, tr};
 use engine::redis::release::Release;
 
@@ -137,8 +136,8 @@ struct RawTrial<const STRICT: bool> {
 fn sampling_delay(rows: &RawValue) -> Option<f64> {
     let rows: Vec<Vec<Option<f64>>> = serde_json::from_str(rows.get()).ok()?;
     let times: Vec<f64> = rows.iter().filter_map(|row| *row.first()?).collect();
-    let gaps = stats::sorted(&times.windows(2).map(|pair| pair[1] - pair[0]).collect::<Vec<_>>());
-    Some(stats::quantile(&gaps, 1.0)? - stats::quantile(&gaps, 0.5)?)
+    let gaps = lab::sorted(&times.windows(2).map(|pair| pair[1] - pair[0]).collect::<Vec<_>>());
+    Some(lab::quantile(&gaps, 1.0)? - lab::quantile(&gaps, 0.5)?)
 }
 
 #[derive(Default)]

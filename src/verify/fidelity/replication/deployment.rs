@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::verify::fidelity::script::empty_plan;
+use crate::fidelity::script::empty_plan;
 use engine::base::Address;
 use engine::base::Bytes;
 use engine::params::{Config, ReplicaOf, Source};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::lab::measure::round1;
 use engine::trace::{Fact, HostId, log};
 use engine::world::World;
+use lab::round1;
 
 /// The recorder's name for each step, paired with text that identifies the step's log line.
 pub type Steps = [(&'static str, &'static str)];

@@ -9,8 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use super::compare::Comparison;
-use crate::lab::{report::pretty, samples::Samples};
-use crate::support::files;
+use lab::{Samples, pretty};
 
 /// Writes a comparison to `path` as JSON, plus one SVG file per variant in the same folder (such as
 /// `report.kill.svg` for `report.json`). The JSON lists these files under `charts`. Returns the
@@ -31,7 +30,7 @@ pub fn write_comparison(
         charts: Vec<String>,
     }
     let write = |path: &Path, text: &str| {
-        files::replace_file(path, text.as_bytes()).map_err(io::Error::other)
+        support::replace_file(path, text.as_bytes()).map_err(io::Error::other)
     };
     let mut written = vec![path.to_owned()];
     for variant in comparison.trials.keys() {
@@ -49,7 +48,7 @@ pub fn write_comparison(
 }
 
 /// Returns the file with a variant's chart, beside the report.
-pub(crate) fn chart_path(report: &Path, variant: &str) -> PathBuf {
+pub fn chart_path(report: &Path, variant: &str) -> PathBuf {
     let stem = report.file_stem().map_or("report".into(), |stem| stem.to_string_lossy());
     report.with_file_name(format!("{stem}.{}.svg", file_part(variant)))
 }
@@ -67,11 +66,11 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::lab::stats::Bootstrap;
-    use crate::verify::fidelity::compare::{Options, compare_recording};
-    use crate::verify::fidelity::recording::Recording;
+    use crate::fidelity::compare::{Options, compare_recording};
+    use crate::fidelity::recording::Recording;
+    use lab::Bootstrap;
 
-    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/oracle");
 
     #[test]
     fn writes_json_and_a_chart_per_variant() {

@@ -1,10 +1,9 @@
 //! Comparison charts, one per metric, showing the simulated and recorded cumulative distributions.
 
 use super::text::{label, p_value, settings};
-use crate::lab::report::chart::{Chart, DistributionPair, Distributions, Plot};
-use crate::lab::{samples::Samples, stats};
-use crate::verify::fidelity::compare::{Comparison, Kind, Row, Verdict};
+use crate::fidelity::compare::{Comparison, Kind, Row, Verdict};
 use engine::base::tr;
+use lab::{Chart, DistributionPair, Distributions, Plot, Samples};
 
 /// Draws all compared metrics of a variant as SVG. Returns `None` if no metric has both simulated
 /// and recorded values.
@@ -64,7 +63,7 @@ fn pair(row: &Row, simulated: &Samples, recorded: &Samples) -> Option<Distributi
 
 fn sorted_values(samples: &Samples, row: &Row) -> Option<Vec<f64>> {
     let values = samples.variants.get(&row.variant)?.metrics.get(&row.metric)?;
-    (!values.is_empty()).then(|| stats::sorted(values))
+    (!values.is_empty()).then(|| lab::sorted(values))
 }
 
 fn verdict(row: &Row) -> String {
@@ -76,8 +75,8 @@ fn verdict(row: &Row) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::stats::Bootstrap;
-    use crate::verify::fidelity::compare::{Options, compare};
+    use crate::fidelity::compare::{Options, compare};
+    use lab::Bootstrap;
 
     #[test]
     fn draws_a_panel_for_each_metric_and_escapes_names() {

@@ -1,11 +1,9 @@
 //! Describes a comparison for people.
 
-use crate::lab::metric::Metric;
-use crate::lab::report::Scale;
-use crate::lab::samples::Unit;
-use crate::support::report::{Cell, Column, Report, Table, Tone, counted, percent};
-use crate::verify::fidelity::compare::{Comparison, Kind, Options, Row, Side, Source, Verdict};
+use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Source, Verdict};
 use engine::base::{Localized, listed, localized, tr};
+use lab::{Metric, Scale, Unit};
+use support::{Cell, Column, Report, Table, Tone, counted, percent};
 
 /// The number of metrics that the default report lists.
 const MAX_ROWS: usize = 8;
@@ -22,13 +20,13 @@ const HEADLINES: [(&str, Localized); 7] = [
 ];
 
 /// Adds the verdict and the metrics. `server` names the real side, unless that is a recording.
-pub(crate) fn describe(comparison: &Comparison, server: Option<String>, report: &mut Report) {
+pub fn describe(comparison: &Comparison, server: Option<String>, report: &mut Report) {
     let simulator = tr!("The simulator", "模拟器");
     describe_side(comparison, &simulator, server, report);
 }
 
 /// Like [`describe`], with another name for the side that was simulated.
-pub(crate) fn describe_side(
+pub fn describe_side(
     comparison: &Comparison,
     side: &str,
     server: Option<String>,
@@ -317,18 +315,17 @@ pub(crate) fn p_value(p: f64) -> String {
 
 /// Returns the metric's name, prefixed with `has` if the row compares how many trials have a value.
 pub(crate) fn label(row: &Row) -> String {
-    let name = crate::lab::report::name(&row.metric, 32);
+    let name = lab::name(&row.metric, 32);
     if row.kind == Kind::Share { tr!("has {name}", "出现 {name}") } else { name }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lab::samples::Samples;
-    use crate::lab::stats::Bootstrap;
-    use crate::support::report::{Detail, Screen};
-    use crate::verify::fidelity::compare::{Options, compare, compare_recording};
-    use crate::verify::fidelity::recording::Recording;
+    use crate::fidelity::compare::{Options, compare, compare_recording};
+    use crate::fidelity::recording::Recording;
+    use lab::{Bootstrap, Samples};
+    use support::{Detail, Screen};
 
     fn comparison(comparison: &Comparison) -> String {
         let mut report = Report::new(Detail::Full);
@@ -336,7 +333,7 @@ mod tests {
         report.render(Screen::PLAIN)
     }
 
-    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/oracle");
 
     #[test]
     fn p_values_are_short() {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::lab::measure::round1;
-use crate::operate::ingest::sentinel_metrics::Line;
 use engine::trace::{
     HostId, LogLevel,
     log::{self, LogLine},
 };
 use engine::world::World;
+use lab::round1;
+use operate::Line;
 
 /// Lines that contain any of these strings are dropped.
 const NOISE: [&str; 6] = [

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use crate::lab::stats;
-use crate::verify::fidelity::compare::Exceptions;
-use crate::verify::fidelity::recording::{Recording, Trial};
+use crate::fidelity::compare::Exceptions;
+use crate::fidelity::recording::{Recording, Trial};
 use engine::base::{Quantiles, tr};
 
 /// The longest gap between acknowledgements to the client that asks the sentinels for the master.
@@ -107,14 +106,14 @@ fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     if ms.len() < MIN_SAMPLES {
         return None;
     }
-    let mut ms = stats::sorted(ms);
+    let mut ms = lab::sorted(ms);
     for equal in ms.chunk_by_mut(|a, b| a.round() == b.round()) {
         let count = equal.len() as f64;
         for (i, time) in equal.iter_mut().enumerate() {
             *time = time.round() - 0.5 + (i as f64 + 0.5) / count;
         }
     }
-    let at = |q| (stats::quantile(&ms, q).unwrap_or_default().max(0.05) * 1000.0) as u64;
+    let at = |q| (lab::quantile(&ms, q).unwrap_or_default().max(0.05) * 1000.0) as u64;
     Some(Quantiles::new(at(0.0), at(0.5), at(0.9), at(0.99), at(1.0)))
 }
 

@@ -10,7 +10,7 @@ mod setup;
 mod writers;
 
 use super::script::{Script as _, Trial};
-use crate::lab::measure::Metrics;
+use lab::Metrics;
 pub use machine::machines_own;
 pub use script::Recorder;
 pub use setup::Setup;

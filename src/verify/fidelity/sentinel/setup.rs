@@ -5,8 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use serde_json::Value as Json;
 
 use super::{machine, variants};
-use crate::operate::ingest::sentinel_metrics::may_be_missing;
-use crate::verify::fidelity::{
+use crate::fidelity::{
     recording::{Recording, Trial},
     script::empty_plan,
 };
@@ -15,6 +14,7 @@ use engine::params::{
     Config, LogLevel, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source,
 };
 use engine::world::plan::{NodeSpec, Plan};
+use operate::may_be_missing;
 
 /// The name of the monitored master in all recordings.
 pub const GROUP: &str = "mymaster";

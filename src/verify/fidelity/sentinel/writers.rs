@@ -1,10 +1,10 @@
 //! Metrics about the acknowledged writes of the simulated clients.
 
-use crate::lab::measure::{Metrics, round1};
 use engine::base::NodeTime;
 use engine::redis::{Addr, tools::clients::sentinel::SentinelClient};
 use engine::trace::HostId;
 use engine::world::World;
+use lab::{Metrics, round1};
 
 /// Adds one writer's metrics. `final_master` should have all of the writer's acknowledged writes.
 pub fn report(w: &World, writer: HostId, final_master: Option<HostId>, metrics: &mut Metrics) {

@@ -18,15 +18,12 @@
 //! A restarted node counts as back when it logs its first line. The time for loading the program is
 //! left out, because it depends on the machine.
 
-use crate::analysis::explain;
-use crate::lab::measure::{Metrics, moments};
-use crate::lab::metric::Metric;
-use crate::operate::ingest::{Blow, Fault, Ingested, Known, Log, ingest};
-use crate::operate::ingest::{sentinel::measured, sentinel_metrics::Marks};
 use engine::base::Error;
 use engine::base::error;
 use engine::trace::Fact;
 use engine::world::plan::{Action, Plan};
+use lab::{Metric, Metrics, moments};
+use operate::{Blow, Fault, Ingested, Known, Log, Marks, ingest, measured};
 
 const LOG_RESOLUTION_US: u64 = 1000;
 
@@ -64,7 +61,7 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     let faults = actions.iter().filter_map(fault_of).collect();
     let known = Known { node_timeout, masters: masters(plan, logs), faults, ..Known::default() };
     let ingested = ingest(logs, &known).map_err(Error::listed)?;
-    let failovers = explain::failovers(&ingested.trace, &ingested.names, &ingested.plan);
+    let failovers = analysis::failovers(&ingested.trace, &ingested.names, &ingested.plan);
     let mut metrics = Metrics::new();
     for (i, failover) in failovers.iter().enumerate() {
         moments(&mut metrics, failover, i);

@@ -11,14 +11,12 @@ mod writer;
 
 use std::path::{Path, PathBuf};
 
-use crate::scenario::Scenario;
-use crate::verify::servers::loopback::{
-    is_talk, left_out, obstacles, own_ports, placed_with_writers,
-};
+use crate::servers::loopback::{is_talk, left_out, obstacles, own_ports, placed_with_writers};
 use engine::base::Error;
 use engine::base::{Dur, tr};
 use engine::redis::rules::Version;
 use engine::world::plan::Plan;
+use scenario::Scenario;
 
 /// A scenario that can run on real servers on loopback.
 #[derive(Clone, Debug)]

@@ -1,20 +1,19 @@
 //! Runs all trials of a comparison in real time.
 
-use crate::lab::report::rows::TrialRow;
-use crate::lab::store::Store;
-use crate::support::job::Job;
-use crate::support::parallel::try_par_map;
-use crate::verify::fidelity::request::Request;
-use crate::verify::fidelity::wall_clock::{Subject, trial};
+use crate::fidelity::request::Request;
+use crate::fidelity::wall_clock::{Subject, trial};
 use engine::base::{Error, Lang, error};
+use lab::Store;
+use lab::rows::TrialRow;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
+use support::{Job, try_par_map};
 
 /// With fewer failed trials than this, the others are always tried.
 const MIN_FAILURES: usize = 3;
 
-pub(crate) fn run_simulated_trials(
+pub fn run_simulated_trials(
     request: &Request<'_>,
     subject: &Subject,
     stop: &AtomicBool,
@@ -55,7 +54,7 @@ impl RealTrials {
 
 /// Runs the remaining trials on real servers, `jobs` at a time, until the job is stopped. Returns
 /// all trials, and the errors of those that failed.
-pub(crate) fn run_real_trials(
+pub fn run_real_trials(
     request: &Request<'_>,
     subject: &Subject,
     mut rows: Vec<TrialRow>,

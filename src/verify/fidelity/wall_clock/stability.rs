@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::verify::servers::processes::Servers;
+use crate::servers::processes::Servers;
 use engine::redis_output::{NodeFlags, NodeLine, parse_cluster_info, parse_info, parse_nodes};
 use engine::resp::Value;
 use engine::world::plan::Plan;

@@ -1,6 +1,5 @@
 //! Runs one trial of a scenario, on real servers or in the simulator.
 
-use crate::support::ports::Ports;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -11,17 +10,18 @@ use super::Subject;
 use super::measure::{TimedAction, measure};
 use super::stability::is_stable;
 use super::writer::{count_lost, writers};
-use crate::lab::report::rows::TrialRow;
-use crate::operate::ingest::Log;
-use crate::support::platform::process::Signal;
-use crate::verify::servers::files::{create_words, homes};
-use crate::verify::servers::loopback::{is_talk, placed_with_writers};
-use crate::verify::servers::processes::{Servers, clock, sleep_until};
-use crate::verify::servers::proxy::{self, Proxy};
+use crate::servers::files::{create_words, homes};
+use crate::servers::loopback::{is_talk, placed_with_writers};
+use crate::servers::processes::{Servers, clock, sleep_until};
+use crate::servers::proxy::{self, Proxy};
 use engine::base::{Dur, Error, Rng, error};
 use engine::trace::{HostId, Level, log::Logger};
 use engine::world::World;
 use engine::world::plan::{Action, Formation, Plan, Start};
+use lab::rows::TrialRow;
+use operate::Log;
+use support::Ports;
+use support::process::Signal;
 
 /// The variant name shared by all of these trials.
 const VARIANT: &str = "trials";

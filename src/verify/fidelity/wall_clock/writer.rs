@@ -7,12 +7,12 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use crate::lab::measure::Metrics;
-use crate::verify::servers::processes::sleep_until;
+use crate::servers::processes::sleep_until;
 use engine::base::Dur;
 use engine::redis::tools::clients::ClientSpec;
 use engine::resp::{ReplyReader, Value, encode_command};
 use engine::world::plan::Plan;
+use lab::Metrics;
 
 /// A [`ClientSpec::Writer`].
 pub(super) struct RealWriter<'a> {

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::runs::{Case, Origin};
-use crate::scenario::vary::Setting;
-use crate::scenario::{Directives, Scenario, library};
-use crate::support::parallel::par_map;
-use crate::verify::hunt::{Hunt, catch_panic, run_for_search};
+use crate::hunt::{Hunt, catch_panic, run_for_search};
 use engine::base::Error;
 use engine::trace::happening::HAPPENINGS;
+use scenario::{Directives, Scenario, Setting};
+use support::par_map;
 
 /// The scenarios that have shown a defect. Their expectations describe it, and are left out.
 const REGRESSIONS: &str = "regressions/";
@@ -21,10 +20,7 @@ type Transition = (&'static str, &'static str);
 ///
 /// # Errors
 /// If one of these directives has a wrong value.
-pub(crate) fn aimed_cases(
-    settings: &[Setting],
-    directives: Directives,
-) -> Result<Vec<Case>, Error> {
+pub fn aimed_cases(settings: &[Setting], directives: Directives) -> Result<Vec<Case>, Error> {
     let settings = Vec::from_iter(settings.iter().filter(|s| s.is_directive()).cloned());
     let mut cases = Vec::new();
     for folder in [library::AIMED, REGRESSIONS] {
@@ -80,7 +76,7 @@ mod tests {
 
     #[test]
     fn promising_seeds_reach_more_than_the_first_ones() {
-        let base = crate::scenario::load(Path::new("hunt/cluster")).expect("a scenario");
+        let base = scenario::load(Path::new("hunt/cluster")).expect("a scenario");
         let hunt = Hunt::new(&base, &[]).expect("a hunt");
         let reach = |seeds: &[u64]| {
             BTreeSet::from_iter(seeds.iter().flat_map(|&seed| transitions(&hunt.scenario(seed))))

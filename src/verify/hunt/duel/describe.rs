@@ -5,14 +5,13 @@ use std::path::{Path, PathBuf};
 
 use super::score::Cost;
 use super::{Both, Difference, Evidence, Harm, Origin, Side, Suspicion};
-use crate::scenario::{self, Scenario};
-use crate::support::files::{path_error, replace_file};
-use crate::support::report::{counted, grouped};
-use crate::verify::hunt::report::{escape_markdown, node_table, numbered_steps};
-use crate::verify::hunt::{defect_folder, report_events::timeline, search::prepare_for_saving};
+use crate::hunt::report::{escape_markdown, node_table, numbered_steps};
+use crate::hunt::{defect_folder, report_events::timeline, search::prepare_for_saving};
 use engine::base::{Dur, Error, Lang, tr};
 use engine::check::{invariant::violable, run_for_people};
 use engine::trace::Level;
+use scenario::Scenario;
+use support::{counted, grouped, path_error, replace_file};
 
 impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -97,7 +96,7 @@ impl Harm {
 }
 
 /// Describes differences between two sides, which people know by these names.
-pub(crate) struct Description<'a> {
+pub struct Description<'a> {
     pub sides: &'a Both<Side>,
     pub names: Both<String>,
 }

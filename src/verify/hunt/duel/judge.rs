@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::{Both, Case, Description, Difference, Duel, Harm, Referee, RunScore, Side, Which};
 use super::{REVERSE_POINTS, SEEDS_PER_POINT};
-use crate::verify::tolerance::Tolerance;
+use crate::tolerance::Tolerance;
 use engine::base::Error;
 
 /// A harm has to stand out with this many more seeds.

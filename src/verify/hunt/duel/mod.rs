@@ -20,17 +20,17 @@ use std::path::Path;
 
 use super::shrink::shrink_while;
 use super::{Hunt, swarm::Fault};
-use crate::scenario::Scenario;
-use crate::verify::tolerance::Tolerance;
+use crate::tolerance::Tolerance;
 use engine::base::Error;
 use runs::{Pair, Runs};
+use scenario::Scenario;
 
-pub(crate) use cases::aimed_cases;
-pub(crate) use describe::Description;
+pub use cases::aimed_cases;
+pub use describe::Description;
 pub(crate) use judge::{Effort, Judge, Ruling};
-pub(crate) use runs::{Case, Origin, RUNS};
+pub use runs::{Case, Origin, RUNS};
 pub(crate) use score::{Harm, RunScore};
-pub(crate) use side::{Both, Side, Which};
+pub use side::{Both, Side, Which};
 
 /// A fresh seed that shows a harm scores a point, and one that shows the reverse costs this many.
 const REVERSE_POINTS: i64 = 3;
@@ -44,7 +44,7 @@ const FRESH_BATCH: u64 = 2;
 /// The number of cases that are run at once.
 const CASE_BATCH: usize = 8;
 /// The number of seeds with which each aimed scenario runs.
-pub(crate) const ROUNDS: u64 = 2;
+pub const ROUNDS: u64 = 2;
 /// The number of seeds in the model for a scenario whose traces differ between the sides.
 const MODEL_ROUNDS: u64 = 8;
 /// The model chooses seeds from this many at a time, and takes a tenth of them.
@@ -56,7 +56,7 @@ const MAX_HARMS: usize = 3;
 const UNUSED_SEEDS: u64 = 1000;
 
 /// A harm that fresh seeds have confirmed.
-pub(crate) struct Evidence {
+pub struct Evidence {
     /// The harm and the scores with the first seed of `shown_by`.
     pub harm: Harm,
     pub scores: Both<RunScore>,
@@ -67,7 +67,7 @@ pub(crate) struct Evidence {
 }
 
 /// A case in which one side is worse.
-pub(crate) struct Difference {
+pub struct Difference {
     pub worse: Which,
     /// Random faults are reduced if possible.
     pub case: Case,
@@ -75,12 +75,12 @@ pub(crate) struct Difference {
     pub evidence: Vec<Evidence>,
 }
 
-pub(crate) fn count_ways(differences: &[Difference], worse: Which) -> usize {
+pub fn count_ways(differences: &[Difference], worse: Which) -> usize {
     differences.iter().filter(|found| found.worse == worse).count()
 }
 
 /// A harm that one pair of runs has shown, which may be chance.
-pub(crate) struct Suspicion {
+pub struct Suspicion {
     pub worse: Which,
     pub harm: Harm,
     pub origin: Origin,
@@ -88,7 +88,7 @@ pub(crate) struct Suspicion {
 
 /// The seeds that draw random faults.
 #[derive(Clone, Copy)]
-pub(crate) struct SeedPlan {
+pub struct SeedPlan {
     pub first: u64,
     pub count: u64,
     /// Whether the model chooses them among ten times as many.
@@ -96,7 +96,7 @@ pub(crate) struct SeedPlan {
 }
 
 /// The parts of a comparison that involve the terminal and the clock.
-pub(crate) trait Referee: Sync {
+pub trait Referee: Sync {
     /// Returns whether the comparison was stopped, or its time is up.
     fn is_over(&self) -> bool;
 
@@ -122,7 +122,7 @@ pub(crate) trait Referee: Sync {
 
 /// How many cases were compared.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Coverage {
+pub struct Coverage {
     pub compared: u64,
     /// Those that a side cannot run, or for which the sides need different commands.
     pub skipped: u64,
@@ -139,7 +139,7 @@ impl Coverage {
     }
 }
 
-pub(crate) struct Duel {
+pub struct Duel {
     runs: Runs,
     tolerance: Tolerance,
     /// The deployments that get random faults, each on both sides.
@@ -462,7 +462,7 @@ mod tests {
 
     /// Compares a seed in which the new side is worse.
     fn with_time_for(runs: u64) -> Duel {
-        let base = crate::scenario::load(Path::new("hunt/cluster")).expect("a scenario");
+        let base = scenario::load(Path::new("hunt/cluster")).expect("a scenario");
         let side = |name| Side::Model(Version::read(name).expect("a version"));
         let sides = Both { old: side("valkey-9.1"), new: side("valkey-8.0") };
         let mut duel = Duel::new(&[base], sides, &["repeated-failover".into()]).expect("a duel");

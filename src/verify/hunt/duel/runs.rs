@@ -11,15 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::score::RunScore;
 use super::{Both, Side, Which};
-use crate::lab::journal::Journal;
-use crate::scenario::{self, Scenario};
-use crate::support::files::path_error;
-use crate::support::parallel::par_map_while;
-use crate::verify::hunt::{catch_panic, run_for_search};
+use crate::hunt::{catch_panic, run_for_search};
 use engine::base::{Error, text};
 use engine::trace::MODEL;
+use lab::Journal;
+use scenario::Scenario;
+use support::{par_map_while, path_error};
 
-pub(crate) const RUNS: &str = "runs.jsonl";
+pub const RUNS: &str = "runs.jsonl";
 /// Part of each key. It must change whenever a run gets another score.
 const FORMAT: u32 = 1;
 /// The number of bytes of SHA-256 in a key.
@@ -27,7 +26,7 @@ const KEY_BYTES: usize = 12;
 
 /// Where the steps of a [`Case`] come from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Origin {
+pub enum Origin {
     /// The built-in scenario with this name.
     Aimed(String),
     /// Random faults that this seed has drawn.
@@ -36,7 +35,7 @@ pub(crate) enum Origin {
 
 /// A scenario that both sides run.
 #[derive(Clone, Debug)]
-pub(crate) struct Case {
+pub struct Case {
     pub scenario: Scenario,
     pub origin: Origin,
     /// A text that differs whenever the runs may.

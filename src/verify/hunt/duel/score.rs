@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::analysis::account::{Account, failovers::Method};
-use crate::verify::hunt::signature::Signature;
-use crate::verify::tolerance::Tolerance;
+use crate::hunt::signature::Signature;
+use crate::tolerance::Tolerance;
+use analysis::{Account, Method};
 use engine::base::Dur;
 use engine::check::{Downtime, Outcome, Violation};
 use engine::redis::data::keyspace::Databases;
@@ -19,7 +19,7 @@ const CLEAR_GAIN: Dur = Dur::secs(1);
 /// Something that a run should have little of, the most serious first. Times are in µs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Cost {
+pub enum Cost {
     LostWrites,
     /// Keys that differ at the end between a master and a replica that says it is in sync.
     DivergedKeys,
@@ -48,7 +48,7 @@ impl Cost {
 
 /// A way in which a run is worse than another one.
 #[derive(Clone, Debug)]
-pub(crate) enum Harm {
+pub enum Harm {
     /// Only this run violates the invariant in this way.
     Violation { invariant: String, violation: Violation },
     /// Only this run fails the verdict with this index.
@@ -82,7 +82,7 @@ impl Harm {
 
 /// The result of one run. The folder of a comparison keeps it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct RunScore {
+pub struct RunScore {
     pub digest: String,
     /// By the name of the invariant.
     violations: Vec<(String, Violation)>,

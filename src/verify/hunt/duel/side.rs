@@ -3,15 +3,15 @@
 use std::ops::Index;
 use std::sync::Arc;
 
-use crate::scenario::Scenario;
-use crate::verify::hunt::planted::Mistake;
+use crate::hunt::planted::Mistake;
 use engine::base::Error;
 use engine::real_server::Executable;
 use engine::redis::rules::Version;
+use scenario::Scenario;
 
 /// One side of a comparison: the implementation that runs the nodes.
 #[derive(Clone, Debug)]
-pub(crate) enum Side {
+pub enum Side {
     Model(Version),
     /// All have the same version, and there is at least one.
     Mistaken(Vec<Mistake>),
@@ -53,7 +53,7 @@ impl Side {
 
 /// One of the two sides, in the order in which they were given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Which {
+pub enum Which {
     Old,
     New,
 }
@@ -71,7 +71,7 @@ impl Which {
 
 /// A value for each side.
 #[derive(Clone)]
-pub(crate) struct Both<T> {
+pub struct Both<T> {
     pub old: T,
     pub new: T,
 }

@@ -2,12 +2,12 @@
 
 use super::port_of;
 use super::templates::{QUESTIONS, ROLES, fill};
-use crate::scenario::Scenario;
-use crate::support::files::shell_quote;
 use engine::check::{Expect, Invariant, Role, role_of};
 use engine::trace::Fact;
 use engine::world::World;
 use engine::world::plan::{Action, NodeSpec, Plan};
+use scenario::Scenario;
+use support::shell_quote;
 
 pub(super) struct DefectTest {
     /// A sentence that explains the test.

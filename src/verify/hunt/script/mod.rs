@@ -7,11 +7,8 @@ mod setup;
 mod steps;
 mod templates;
 
-use crate::scenario::Scenario;
-use crate::scenario::real::overridden_settings;
-use crate::support::files::printable;
-use crate::verify::hunt::{self, report::ClientImpact};
-use crate::verify::servers::loopback::placed;
+use crate::hunt::{self, report::ClientImpact};
+use crate::servers::loopback::placed;
 use detection::DefectTest;
 use engine::base::Dur;
 use engine::base::Lang;
@@ -21,8 +18,10 @@ use engine::world::World;
 use engine::world::conf_file::Site;
 use engine::world::plan::{ClockSpec, Plan};
 pub(crate) use run::run_on_server;
+use scenario::{Scenario, overridden_settings};
 use setup::{configurations, formation_commands};
 use steps::ScriptSteps;
+use support::printable;
 use templates::{SHELL, count_lost_writes, fill};
 
 /// The labels by which a report finds the lost writes and the verdict in a script's output.
@@ -169,8 +168,8 @@ mod tests {
 
     use super::templates::QUESTIONS;
     use super::*;
-    use crate::scenario::parse;
     use engine::check::Expect;
+    use scenario::parse;
 
     /// Runs shell code in a folder that contains a single file, and returns its output. The `logs`
     /// function prints that file.
@@ -219,7 +218,7 @@ mod tests {
 
     #[test]
     fn a_command_for_the_leader_waits_for_its_log_line() {
-        let s = crate::scenario::load("scenarios/regressions/reset-keeps-old-master.toml".as_ref())
+        let s = scenario::load("scenarios/regressions/reset-keeps-old-master.toml".as_ref())
             .expect("a scenario");
         let text = script(&s, &s.script.breaks, &(21_001..21_007).collect::<Vec<u16>>()).text;
         let (_, after) = text.split_once("logged '[+]promoted-slave' '*'\n").expect("a wait");
@@ -228,7 +227,7 @@ mod tests {
 
     #[test]
     fn keys_that_are_expected_to_be_lost_replace_the_counters() {
-        let mut s = crate::scenario::load("scenarios/regressions/fix-deletes-keys.toml".as_ref())
+        let mut s = scenario::load("scenarios/regressions/fix-deletes-keys.toml".as_ref())
             .expect("a scenario");
         let text = script_of(&s);
         assert!(
@@ -258,7 +257,7 @@ mod tests {
     fn the_scripts_in_the_book_are_up_to_date() {
         for folder in std::fs::read_dir("book/src/found").expect("the reports") {
             let folder = folder.expect("an entry").path();
-            let s = crate::scenario::load(&folder.join("scenario.toml")).expect("a scenario");
+            let s = scenario::load(&folder.join("scenario.toml")).expect("a scenario");
             let path = folder.join("reproduce.sh");
             let text = script_of(&s);
             if std::env::var_os("SLOTSCOPE_BLESS").is_some() {

@@ -1,19 +1,18 @@
 //! Runs a reproduction script on a real server.
 
-use crate::support::ports::Ports;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{fs::File, path::Path};
 
 use super::script;
-use crate::scenario::Scenario;
-use crate::support::files::replace_without_sync;
-use crate::support::platform::process::{Signal, signal_group, use_new_group};
-use crate::verify::servers::processes::sleep_until;
-use crate::verify::servers::scratch::Scratch;
+use crate::servers::processes::sleep_until;
+use crate::servers::scratch::Scratch;
 use engine::base::Error;
 use engine::check::Invariant;
+use scenario::Scenario;
+use support::process::{Signal, signal_group, use_new_group};
+use support::{Ports, replace_without_sync};
 
 /// Number of trials to run concurrently. They spend most of their time waiting.
 const AT_ONCE: u64 = 5;

@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use super::templates::{WRITERS, fill};
 use super::{port_of, sleep_command};
-use crate::scenario::Scenario;
-use crate::slot::{SlotSet, key_slot};
-use crate::support::files::shell_quote;
-use crate::verify::servers::login::Login;
+use crate::servers::login::Login;
 use engine::base::Dur;
 use engine::check::{Outcome, Role, ledger, role_of};
 use engine::world::World;
 use engine::world::conf_file::Site;
 use engine::world::plan::{Formation, NodeSpec, Plan};
+use scenario::Scenario;
+use slot::{SlotSet, key_slot};
+use support::shell_quote;
 
 /// Begins a loop over the ports of the running servers.
 const EACH: &str = "for p in $started; do";

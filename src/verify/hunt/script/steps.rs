@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::{one_line, port_of, sleep_command};
-use crate::scenario::step_text;
-use crate::support::files::shell_quote;
-use crate::verify::hunt::report::in_words;
-use crate::verify::servers::loopback::is_talk;
+use crate::hunt::report::in_words;
+use crate::servers::loopback::is_talk;
 use engine::base::Dur;
 use engine::trace::{Event, Fact, sentinel::Kind};
 use engine::world::World;
 use engine::world::plan::{Action, Plan, Step};
+use scenario::step_text;
+use support::shell_quote;
 
 pub(super) struct ScriptSteps<'a> {
     plan: &'a Plan,

@@ -11,10 +11,10 @@ mod topology;
 use std::{ops::Range, sync::Arc};
 
 use super::{catch_panic, run, signature::signatures_of};
-use crate::scenario::Scenario;
 use engine::base::Dur;
 use engine::check::Invariant;
 use engine::world::plan::{Action, Plan, Step};
+use scenario::Scenario;
 use topology::{Reduction, drop_last, drop_mentions, reduce_topology};
 
 /// Maximum number of runs to spend on shrinking a scenario.
@@ -385,7 +385,7 @@ mod tests {
         let text = "title = 't'\ncluster = {}\nstep = [\
             { at = '1s', do.slow = { from = 'replica of n1', extra = '1s' }, for = '3s' },\
             { at = '2s', do.kill = 'n2' }]";
-        let scenario = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
+        let scenario = scenario::parse("t", text, "".as_ref()).expect("a scenario");
         let mut steps = scenario.plan.steps.clone();
         drop_steps(&mut steps, 1..2);
         assert_eq!(steps.len(), 1, "{steps:?}");

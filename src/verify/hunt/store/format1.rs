@@ -6,13 +6,10 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::{LoadedResults, SAVED, SearchProvenance};
-use crate::lab::differences::{Differences, refuse_if_different};
-use crate::scenario;
-use crate::verify::hunt::{
-    Hunt, results::SearchResults, search::SearchOptions, signature::Signature,
-};
+use crate::hunt::{Hunt, results::SearchResults, search::SearchOptions, signature::Signature};
 use engine::base::{Error, error, tr};
 use engine::check::invariant::Kind;
+use lab::{Differences, refuse_if_different};
 
 /// The contents of `search.json`.
 #[derive(Deserialize)]

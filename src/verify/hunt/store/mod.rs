@@ -14,16 +14,17 @@ use serde::{Deserialize, Serialize};
 use super::results::{SearchResults, names};
 use super::seed::SeedRow;
 use super::{Hunt, report, search::SearchOptions};
-use crate::lab::differences::{Differences, refuse_if_different};
-use crate::lab::provenance::{Files, files_with_stand_ins, read_saved, settings_of};
-use crate::lab::{journal::Journal, report::pretty};
-use crate::scenario::{self, Directives, Scenario, Secrets, Source};
-use crate::support::files::{self, path_error};
 use engine::base::{Error, text, tr};
 use engine::trace::MODEL;
+use lab::{
+    Differences, Files, Journal, files_with_stand_ins, pretty, read_saved, refuse_if_different,
+    settings_of,
+};
+use scenario::{Directives, Scenario, Secrets, Source};
+use support::path_error;
 
 const SAVED: &str = "search.json";
-pub(crate) const JOURNAL: &str = "seeds.jsonl";
+pub const JOURNAL: &str = "seeds.jsonl";
 /// Version of the format of both files.
 const FORMAT: u32 = 2;
 const FIRST_MODEL_WITH_STORIES: u32 = 11;
@@ -173,7 +174,7 @@ impl SearchStore {
         let is_later = |i: u64| i >= results.seeds();
         rows.retain(|row| row.seed.checked_sub(provenance.first_seed).is_some_and(is_later));
 
-        files::remove_leftovers(&dir.join(SAVED));
+        support::remove_leftovers(&dir.join(SAVED));
         for defect in &results.defects {
             report::remove_leftovers(&dir.join(&defect.name));
         }
@@ -202,7 +203,7 @@ impl SearchStore {
             results: results.clone(),
         };
         let text = pretty(&saved).map_err(|e| e.to_string())?;
-        files::update_state(&self.dir.join(SAVED), text.as_bytes())
+        support::update_state(&self.dir.join(SAVED), text.as_bytes())
     }
 
     /// Empties the journal. The saved results must include all of its seeds.

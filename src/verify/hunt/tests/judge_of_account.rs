@@ -7,16 +7,16 @@ use std::sync::OnceLock;
 
 use rayon::prelude::*;
 
-use crate::scenario::{self, Scenario, library};
-use crate::slot::{SLOTS, key_slot};
-use crate::support::sweep;
-use crate::verify::hunt::Hunt;
+use crate::hunt::Hunt;
 use engine::base::{Address, Dur, Rng, SimTime};
 use engine::redis::Addr;
 use engine::resp::Value;
 use engine::service::{Availability, MIN_OUTAGE, RunningAvailability, Service};
 use engine::trace::{HostId, Level};
 use engine::world::{World, plan::Formation};
+use sampling::sweep;
+use scenario::Scenario;
+use slot::{SLOTS, key_slot};
 
 const MOMENTS: usize = 30;
 const ROUND_TRIP: Dur = Dur::ms(1);
@@ -329,7 +329,7 @@ fn real_writes_confirm_the_account_under_random_faults_and_settings() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn real_writes_confirm_the_account_of_every_built_in_scenario() {
-    let all = library::scenarios().into_iter().chain(library::lessons());
+    let all = scenario::built_in_scenarios().into_iter().chain(scenario::built_in_lessons());
     let mut runs = Vec::from_iter(all.map(|(name, scenario)| (name, scenario, 1)));
     runs.retain(|(name, ..)| sweep::choose(name.contains("partition"), true));
     assert_agreement(runs);

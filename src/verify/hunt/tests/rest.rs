@@ -3,8 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::scenario;
-use crate::verify::hunt::{Hunt, run_for_search};
+use crate::hunt::{Hunt, run_for_search};
 use engine::base::Dur;
 use engine::check::Outcome;
 use engine::world::plan::{Action, Step};

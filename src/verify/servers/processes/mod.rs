@@ -14,18 +14,16 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::files::{self, Home};
 use super::scratch::Scratch;
-use crate::operate::ingest::Log;
-use crate::operate::what_if::evidence::Connection;
-use crate::support::files::{path_error, replace_without_sync};
-use crate::support::platform::process::{self, Signal};
 use engine::base::Error;
 use engine::base::error;
 use engine::real_server::PROTECTED_BUS;
 use engine::resp::Value;
 use engine::world::plan::Plan;
-#[cfg(feature = "terminal")]
+use operate::{Connection, Log};
 pub(crate) use program::search_path;
 pub use program::{Program, missing};
+use support::process::{self, Signal};
+use support::{path_error, replace_without_sync};
 
 /// Timeout for a reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,13 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::support::files::note_input;
-use crate::support::platform::UnixOnly;
 use engine::base::Error;
 use engine::base::error;
 use engine::base::tr;
 use engine::real_server::protects_bus;
 use engine::redis::{release::Release, rules::Version};
+use support::{UnixOnly, note_input};
 
 /// The version that the simulator models by default.
 pub const VERSION: &str = "7.0.15";

@@ -1,8 +1,8 @@
 //! Two runs on one clock: those of a sweep, and two branches.
 
 use engine::base::{Dur, Lang};
+use learn::{Msg, update};
 use ratatui::crossterm::event::KeyCode;
-use slotscope::internal::tui::{Msg, update};
 use slotscope::scenario;
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};

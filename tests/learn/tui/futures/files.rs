@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use slotscope::scenario::{self, load};
+use scenario::load;
 use slotscope::tui::Model;
 
 use super::super::{assert_note, go, line, play};
@@ -102,10 +102,7 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
         "#,
     );
     let mut model = play(plan.to_str().expect("a path"));
-    model.named = model
-        .source
-        .as_ref()
-        .map(|source| slotscope::internal::scenario::named(source).expect("its files"));
+    model.named = model.source.as_ref().map(|source| scenario::named(source).expect("its files"));
     write_file(&conf, "port 7000\n");
     line(&mut model, &format!("save {}", dir.path().join("branch.toml").display()));
     let branch = load(&dir.path().join("branch.toml")).unwrap_or_else(|e| panic!("{e}"));

@@ -6,9 +6,8 @@ use engine::base::Dur;
 use engine::base::Lang;
 use engine::trace::HostId;
 use engine::world::probe::view::Process;
+use learn::{LessonPlayer, Msg, Stage};
 use ratatui::crossterm::event::{Event as TermEvent, KeyCode, KeyEvent};
-use slotscope::internal::tui::Msg;
-use slotscope::internal::tui::{LessonPlayer, Stage};
 use slotscope::scenario::{self, load};
 use slotscope::tui::theme::{Depth, Theme};
 
@@ -39,8 +38,7 @@ fn type_in(player: &mut LessonPlayer, text: &str) {
 fn branches_of_a_lesson_save_the_same_run() {
     for (name, victim) in [("13-sentinel", "n2"), ("18-automatic-failover", "n5")] {
         let scenario = scenario::load(Path::new(name)).expect("a lesson");
-        let file =
-            slotscope::internal::scenario::library::find(name).expect("a lesson of the program");
+        let file = library::find(name).expect("a lesson of the program");
         let theme = Theme::new(Depth::Sixteen);
         let mut player =
             LessonPlayer::new(&scenario, scenario.seed, Lang::En, theme).expect("a lesson");

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Cases, Doubt};
-use crate::analysis::account::failovers::story::{TraceStory, failed_node};
-use crate::analysis::account::failovers::{EventKind, FailoverEvent, Server};
+use crate::account::failovers::story::{TraceStory, failed_node};
+use crate::account::failovers::{EventKind, FailoverEvent, Server};
 use engine::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId};
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::analysis::account::failovers) struct ClusterSorter {
+pub(in crate::account::failovers) struct ClusterSorter {
     /// The case in which each replica has last taken part.
     candidates: BTreeMap<HostId, usize>,
     /// The candidates that have neither won nor withdrawn.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Cases;
-use crate::analysis::account::failovers::story::TraceStory;
-use crate::analysis::account::failovers::{EventKind, Server};
+use crate::account::failovers::story::TraceStory;
+use crate::account::failovers::{EventKind, Server};
 use engine::base::SimTime;
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 use engine::trace::thought::{Opinion, SentinelThought};
@@ -13,7 +13,7 @@ use engine::trace::{Event, Fact, FactId, FailoverKind, HostId};
 
 /// A sentinel's `+try-failover`.
 #[derive(Clone, Debug)]
-pub(in crate::analysis::account::failovers) struct AttemptStart {
+pub(in crate::account::failovers) struct AttemptStart {
     pub id: FactId,
     pub at: SimTime,
     pub by: HostId,
@@ -25,7 +25,7 @@ pub(in crate::analysis::account::failovers) struct AttemptStart {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::analysis::account::failovers) struct SentinelSorter {
+pub(in crate::account::failovers) struct SentinelSorter {
     epochs: BTreeMap<HostId, u64>,
     /// When each sentinel last got SENTINEL FAILOVER.
     commands: BTreeMap<HostId, SimTime>,

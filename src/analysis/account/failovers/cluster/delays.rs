@@ -1,7 +1,7 @@
 //! Why the winner of a cluster's election did not ask for votes sooner.
 
-use crate::analysis::account::failovers::FailoverRecord;
-use crate::analysis::account::failovers::story::{TraceStory, earlier_by, marked_as_failed};
+use crate::account::failovers::FailoverRecord;
+use crate::account::failovers::story::{TraceStory, earlier_by, marked_as_failed};
 use engine::base::{Dur, SimTime};
 use engine::redis::rules::election_retry_ms;
 use engine::trace::{Event, Fact, HostId, NodeId};

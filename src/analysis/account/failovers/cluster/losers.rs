@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::timing::FailoverWindow;
-use crate::analysis::account::failovers::story::TraceStory;
-use crate::analysis::account::failovers::{EventKind, FailoverRecord};
+use crate::account::failovers::story::TraceStory;
+use crate::account::failovers::{EventKind, FailoverRecord};
 use engine::base::SimTime;
 use engine::redis::rules;
 use engine::trace::{CantFailover, Fact, HostId};

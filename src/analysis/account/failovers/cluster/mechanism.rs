@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 
 use super::timing::FailoverWindow;
 use super::{Loser, LoserWhy};
-use crate::analysis::account::failovers::AttemptRecord;
-use crate::analysis::account::failovers::story::TraceStory;
+use crate::account::failovers::AttemptRecord;
+use crate::account::failovers::story::TraceStory;
 use engine::base::{Dur, SimTime};
 use engine::trace::{CantFailover, Event, Fact, HostId};
 
@@ -63,7 +63,7 @@ mod name {
 
 impl Mechanism {
     /// The names of all mechanisms, in the order of the variants.
-    pub(crate) const NAMES: [&str; 10] = [
+    pub const NAMES: [&str; 10] = [
         name::SPLIT_VOTE,
         name::CONTESTED,
         name::RETRY,

@@ -3,7 +3,7 @@
 use engine::trace::phase::Milestones;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::analysis::account::failovers::story::TraceStory;
+use crate::account::failovers::story::TraceStory;
 use engine::base::SimTime;
 use engine::trace::{Event, Fact, FactId, HostId, NodeId};
 

@@ -1,8 +1,8 @@
 //! The elections of a failover in a cluster, with the answer of each master.
 
-use crate::analysis::account::failovers::cases::Case;
-use crate::analysis::account::failovers::story::TraceStory;
-use crate::analysis::account::failovers::{
+use crate::account::failovers::cases::Case;
+use crate::account::failovers::story::TraceStory;
+use crate::account::failovers::{
     Answer, AttemptEnd, AttemptRecord, EventKind, FailoverEvent, VoteRecord,
 };
 use engine::base::SimTime;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::timing::FailoverWindow;
-use crate::analysis::account::failovers::EventKind;
-use crate::analysis::account::failovers::cases::Case;
-use crate::analysis::account::failovers::story::{TraceStory, marked_as_failed};
+use crate::account::failovers::EventKind;
+use crate::account::failovers::cases::Case;
+use crate::account::failovers::story::{TraceStory, marked_as_failed};
 use engine::base::SimTime;
 use engine::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId};
 

@@ -8,8 +8,8 @@ use super::context::{
     votes_needed,
 };
 use super::suspicion::Suspicion;
-use crate::analysis::account::failovers::story::{earlier_by, stops_process};
-use crate::analysis::account::failovers::{Server, VoteRecord};
+use crate::account::failovers::story::{earlier_by, stops_process};
+use crate::account::failovers::{Server, VoteRecord};
 use engine::base::{Dur, SimTime};
 use engine::trace::sentinel::{Kind, Place};
 use engine::trace::thought::{Opinion, SentinelThought};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::suspicion::{Suspicion, delay_behind, drop_earlier_suspicions, suspicions};
-use crate::analysis::account::failovers::cases::AttemptStart;
-use crate::analysis::account::failovers::story::TraceStory;
-use crate::analysis::account::failovers::{AttemptEnd, VoteRecord};
+use crate::account::failovers::cases::AttemptStart;
+use crate::account::failovers::story::TraceStory;
+use crate::account::failovers::{AttemptEnd, VoteRecord};
 use engine::base::SimTime;
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, Eligible, SentinelThought};

@@ -2,7 +2,7 @@
 
 use super::context::{AttemptContext, sentinel_event};
 use super::suspicion::with_reason;
-use crate::analysis::account::failovers::{Agreement, Detection};
+use crate::account::failovers::{Agreement, Detection};
 use engine::base::SimTime;
 use engine::trace::phase::Milestones;
 use engine::trace::sentinel::{Detail, Kind};

@@ -1,8 +1,8 @@
 //! Finds out when each sentinel marked a master as down, and how long it had been silent.
 
 use super::context::{sentinel_event, thought};
-use crate::analysis::account::failovers::FirstSuspicion;
-use crate::analysis::account::failovers::story::TraceStory;
+use crate::account::failovers::FirstSuspicion;
+use crate::account::failovers::story::TraceStory;
 use engine::base::{Dur, SimTime};
 use engine::trace::sentinel::{Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, SentinelThought};

@@ -1,8 +1,8 @@
 //! The timers that run during an attempt, with their start and end.
 
 use super::context::{AttemptContext, sentinel_event, thought};
-use crate::analysis::account::failovers::Server;
-use crate::analysis::account::failovers::story::earlier_by;
+use crate::account::failovers::Server;
+use crate::account::failovers::story::earlier_by;
 use engine::base::{Dur, Id as _, SimTime};
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, SentinelThought};

@@ -1,7 +1,7 @@
 //! Collects the sentinels' votes in a failover attempt.
 
 use super::context::{AttemptContext, epoch_of, sentinel_event, thought};
-use crate::analysis::account::failovers::{Answer, VoteRecord};
+use crate::account::failovers::{Answer, VoteRecord};
 use engine::base::SimTime;
 use engine::trace::sentinel::{Detail, Kind, SentinelNote};
 use engine::trace::{Event, Fact, HostId, Names, thought::SentinelThought};

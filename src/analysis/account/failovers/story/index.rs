@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::membership::Membership;
 use super::stops_process;
-use crate::analysis::account::failovers::{Server, TracedRun};
+use crate::account::failovers::{Server, TracedRun};
 use engine::base::{Address, Id, SimTime};
 use engine::redis::registry::Registry;
 use engine::trace::sentinel::{Kind, Place};
@@ -15,7 +15,7 @@ use engine::world::plan::{Formation, Plan};
 /// events about each of them. The index lets a single failover be explained without scanning them
 /// all.
 #[derive(Clone, Debug, Default)]
-pub(in crate::analysis::account::failovers) struct StoryIndex {
+pub(in crate::account::failovers) struct StoryIndex {
     /// The time of the latest event.
     pub(super) end: Option<SimTime>,
     pub(super) time_zero: SimTime,

@@ -22,7 +22,7 @@ const DEFAULT_NODE_TIMEOUT_MS: u64 = 15_000;
 
 /// A trace with the context needed to interpret it.
 #[derive(Clone, Copy)]
-pub(in crate::analysis) struct TraceStory<'a> {
+pub(crate) struct TraceStory<'a> {
     pub trace: &'a Trace,
     pub names: &'a Registry,
     pub plan: &'a Plan,
@@ -250,7 +250,7 @@ impl<'a> TraceStory<'a> {
 }
 
 /// Returns the node whose failure caused the event.
-pub(crate) fn failed_node(trace: &Trace, of: FactId) -> Option<NodeId> {
+pub fn failed_node(trace: &Trace, of: FactId) -> Option<NodeId> {
     trace.chain(of).into_iter().find_map(|id| marked_as_failed(&trace.get(id)?.fact))
 }
 
@@ -274,7 +274,7 @@ pub(crate) fn earlier_by(at: SimTime, time: Dur) -> SimTime {
     SimTime(at.0.saturating_sub(time.0))
 }
 
-pub(crate) fn just_before(at: SimTime) -> SimTime {
+pub fn just_before(at: SimTime) -> SimTime {
     earlier_by(at, Dur::us(1))
 }
 

@@ -9,9 +9,10 @@ use super::aof::{AofReader, AofWriter};
 use super::manifest::Manifest;
 use super::rdb::{Item, RdbFile, RdbReader};
 use super::replay::{Replay, load};
-use crate::base::{Bytes, fuzz};
+use crate::base::Bytes;
 use crate::redis::data::keyspace::{Object, rdb::tests::any_object};
 use crate::redis::{AofImage, Databases, Rdb, StoredData, request::request};
+use sampling::fuzz;
 
 /// Lists every key with its database, value and expiry.
 fn entries(databases: &Databases) -> Vec<(u32, Bytes, Object, Option<u64>)> {

@@ -6,9 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::learn::player::coach::WatchedRun;
-use crate::learn::player::totals::{Takeover, Totals};
-use crate::scenario::console::steps;
+use crate::player::coach::WatchedRun;
+use crate::player::totals::{Takeover, Totals};
 use engine::base::{Dur, Id, Lang, SimTime};
 use engine::check::Cause as LossCause;
 use engine::check::ledger::{LossCourse, WriterLoss};
@@ -18,6 +17,7 @@ use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::probe::conditions::{Condition, Conditions};
 use engine::world::probe::view::{Observer, Opinion};
+use scenario::steps;
 
 /// Anything shorter is only a glitch.
 const NOTICEABLE: Dur = Dur::secs(1);
@@ -26,7 +26,7 @@ const TIMEOUTS_TO_GIVE_UP: u64 = 3;
 /// The writes that a client may have sent into a cut link, and that arrive when it is healed.
 const MAX_DELAYED_WRITES: u64 = 20;
 
-pub(in crate::learn::player::coach) struct Evidence<'a> {
+pub(in crate::player::coach) struct Evidence<'a> {
     world: &'a World,
     totals: Arc<Totals>,
     conditions: Arc<Conditions>,

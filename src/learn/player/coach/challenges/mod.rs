@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 
 use super::menu::{Menu, MenuPick, MenuRow};
 use super::{CHALLENGES, row_index};
-use crate::learn::player::{ink::Ink, stage::Span};
-use crate::scenario::{Source, library};
+use crate::player::{ink::Ink, stage::Span};
 use engine::base::{Bilingual, Error, Localized, error, text, tr};
+use scenario::Source;
 
 /// A console line, and the seconds to wait after it.
 type TypedStep = (&'static str, u64);
@@ -153,13 +153,12 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::learn::player::accounts::Accounts;
-    use crate::learn::player::coach::{Coach, WatchedRun};
-    use crate::scenario::Scenario;
-    use crate::scenario::console::{self, Request};
+    use crate::player::accounts::Accounts;
+    use crate::player::coach::{Coach, WatchedRun};
     use engine::base::Dur;
     use engine::trace::Level;
     use engine::world::time_travel::Timeline;
+    use scenario::{Request, Scenario};
 
     const SANDBOXES: [(&str, &[Challenge]); 2] =
         [("cluster/sandbox", table::CLUSTER), ("sentinel/sandbox", table::SENTINEL)];
@@ -173,7 +172,7 @@ mod tests {
         assert!(timeline.run_until_formed());
         for &(line, seconds) in [("", 1)].iter().chain(steps) {
             if !line.is_empty() {
-                let Ok(Request::Do(actions)) = console::parse(line, &scenario.plan, 0) else {
+                let Ok(Request::Do(actions)) = scenario::parse_line(line, &scenario.plan, 0) else {
                     panic!("the console refuses {line}");
                 };
                 for action in actions {
@@ -273,7 +272,7 @@ mod tests {
     #[test]
     fn a_challenge_is_earned_only_by_its_deed() {
         let mut earned = Vec::new();
-        for &(title, steps) in crate::support::sweep::every(5, LOOKALIKES) {
+        for &(title, steps) in sampling::sweep::every(5, LOOKALIKES) {
             for (sandbox, all) in SANDBOXES {
                 let index = all.iter().position(|challenge| challenge.title.en.contains(title));
                 if index.is_some_and(|index| reached_by(sandbox, steps).contains(&index)) {

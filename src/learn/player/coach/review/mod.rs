@@ -6,16 +6,15 @@ use self::reruns::{Conclusion, SlicedSearch};
 use super::challenges::Evidence;
 use super::menu::{Menu, MenuPick, MenuRow};
 use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
-use crate::analysis::hindsight::words::{amount_text, drawback_sentences, gain_text};
-use crate::analysis::hindsight::{Help, Hindsight};
-use crate::learn::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, saving, stage::Span};
-use crate::scenario::{Directives, Scenario, Source};
-use crate::support::report::counted;
+use crate::player::{MAX_RERUN_NODES, ink::Ink, outline::Outline, saving, stage::Span};
+use analysis::{Help, Hindsight, amount_text, drawback_sentences, gain_text};
 use engine::base::{Dur, Error, error, tr};
 use engine::check::recovery::RunLength;
 use engine::rerun::{self, Harm, HarmKind};
 use engine::service::Availability;
 use engine::world::{World, plan::Plan, time_travel::Timeline};
+use scenario::{Directives, Scenario, Source};
+use support::counted;
 
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;

@@ -1,11 +1,11 @@
 //! Carries out the reruns of `hindsight` a few events at a time, without a thread.
 
-use crate::analysis::hindsight::{ChangeSearch, Hindsight, Original, changes};
-use crate::scenario::Scenario;
+use analysis::{ChangeSearch, Hindsight, Original, changes};
 use engine::base::Dur;
 use engine::check::Script;
 use engine::check::recovery::{RunLength, patience};
 use engine::rerun::{Budget, OneByOne, Rerun, RunRequest, SlicedRun};
+use scenario::Scenario;
 
 /// The events of all reruns together. It is enough for ten minutes in a sandbox.
 const BUDGET: u64 = 30_000_000;

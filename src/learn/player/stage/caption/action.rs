@@ -2,12 +2,12 @@
 
 use super::phrasebook::{self, Meaning};
 use super::reply::Reply;
-use crate::learn::player::last_action::{LastAction, changes, is_command};
-use crate::learn::player::stage::{Scene, Situation};
-use crate::learn::player::transcript::{CommandExchange, exchanges};
-use crate::scenario::console::steps;
+use crate::player::last_action::{LastAction, changes, is_command};
+use crate::player::stage::{Scene, Situation};
+use crate::player::transcript::{CommandExchange, exchanges};
 use engine::base::{SimTime, tr};
 use engine::world::plan::Action;
+use scenario::steps;
 
 #[derive(Default)]
 pub(super) struct ActionReport {
@@ -25,7 +25,7 @@ impl Scene<'_> {
     }
 
     /// Whether something that ended at this time has been followed by no command and no fault.
-    pub(in crate::learn::player::stage) fn is_news(&self, end: SimTime) -> bool {
+    pub(in crate::player::stage) fn is_news(&self, end: SimTime) -> bool {
         let is_repair = |action: &Action| {
             matches!(action, Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. })
         };

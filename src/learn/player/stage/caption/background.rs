@@ -1,7 +1,7 @@
 //! The sentences of a caption that say what lies behind a trouble, or what will end it.
 
-use crate::analysis::account::failovers::EventKind;
-use crate::learn::player::stage::{Scene, Situation};
+use crate::player::stage::{Scene, Situation};
+use analysis::EventKind;
 use engine::base::{Dur, Id, tr};
 use engine::service::{Cause, Reason, Refusal};
 use engine::trace::{CantFailover, HostId};

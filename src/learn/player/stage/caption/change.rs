@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::learn::player::last_action::changes::{Change, Setting, known_by};
-use crate::learn::player::stage::{Scene, labels::key_name};
-use crate::support::files::printable;
-use crate::support::report::counted;
+use crate::player::last_action::changes::{Change, Setting, known_by};
+use crate::player::stage::{Scene, labels::key_name};
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 use engine::world::World;
+use support::{counted, printable};
 
 #[derive(Clone, Copy)]
 pub(super) enum NodeRole {

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::analysis::explain::outage::names;
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
+use analysis::names;
 use engine::base::{Id, Lang, localized, tr};
 use engine::service::{Reason, Refusal};
 use engine::trace::HostId;

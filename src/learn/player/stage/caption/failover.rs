@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::learn::player::stage::{Scene, Situation};
+use crate::player::stage::{Scene, Situation};
 use engine::base::{Dur, Id, tr};
 use engine::service::{Cause, Reason, Refusal};
 use engine::trace::HostId;

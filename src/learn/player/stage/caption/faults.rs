@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::analysis::explain::marks::zone_of;
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
+use analysis::zone_of;
 use engine::base::{Id, tr};
 use engine::service::Reason;
 use engine::trace::HostId;
@@ -20,7 +20,7 @@ struct SideMembers {
 
 impl Scene<'_> {
     /// Returns a clause for one fault. Dead nodes come last, because their boxes tell that.
-    pub(in crate::learn::player::stage) fn first_fault(&self) -> Option<String> {
+    pub(in crate::player::stage) fn first_fault(&self) -> Option<String> {
         let is_in_use = |side: &&Vec<usize>| side.iter().any(|&it| self.is_in_use(it));
         if let Some(side) = self.cut_off_sides().iter().find(is_in_use) {
             return Some(self.describe_side(side));
@@ -36,7 +36,7 @@ impl Scene<'_> {
 
     /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend
     /// on the situation.
-    pub(in crate::learn::player::stage) fn has_faults(&self) -> bool {
+    pub(in crate::player::stage) fn has_faults(&self) -> bool {
         !self.silent_by_reason().is_empty()
             || self.cut_off_sides().iter().flatten().any(|&host| self.is_in_use(host))
             || !self.cuts_within_sides().is_empty()

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::explain::outage::{describe_setback, why_stuck};
-use crate::learn::player::last_action::LastAction;
-use crate::learn::player::stage::{Cue, Scene, Situation, Span};
-use crate::learn::player::{ink::Ink, totals::LostWrites};
+use crate::player::last_action::LastAction;
+use crate::player::stage::{Cue, Scene, Situation, Span};
+use crate::player::{ink::Ink, totals::LostWrites};
+use analysis::{describe_setback, why_stuck};
 use engine::base::{Dur, Id, SimTime, localized, tr};
 use engine::check::{Cause, Ledger};
 use engine::redis::tools::clients::ClientSpec;
@@ -20,7 +20,7 @@ const FAILURE_WINDOW: Dur = Dur::secs(1);
 
 /// The number of writes that were lost through one cause.
 #[derive(Clone, Copy)]
-pub(in crate::learn::player::stage) struct CauseCount {
+pub(in crate::player::stage) struct CauseCount {
     cause: Cause,
     count: u64,
 }
@@ -39,7 +39,7 @@ impl Scene<'_> {
     }
 
     /// Returns the cause that has cost the most writes. `None` if the latest loss is old news.
-    pub(in crate::learn::player::stage) fn loss(&self) -> Option<CauseCount> {
+    pub(in crate::player::stage) fn loss(&self) -> Option<CauseCount> {
         let LostWrites { at, .. } = *self.totals.losses.last()?;
         let causes = self.totals.writes.lost_by_cause().into_iter();
         let (cause, count) = causes.max_by_key(|&(_, count)| count)?;
@@ -70,7 +70,7 @@ impl Scene<'_> {
     }
 
     /// Whether a client is stuck, or has just failed although the latest outage was over.
-    pub(in crate::learn::player::stage) fn has_failing_client(&self) -> bool {
+    pub(in crate::player::stage) fn has_failing_client(&self) -> bool {
         let served_since =
             self.availability.outages.last().map(|it| it.span.to).unwrap_or_default();
         let since = self.ago(FAILURE_WINDOW).max(served_since);

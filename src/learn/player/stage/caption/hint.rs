@@ -1,6 +1,6 @@
 //! What to watch for in each step of a failover.
 
-use crate::learn::player::stage::{Scene, Situation};
+use crate::player::stage::{Scene, Situation};
 use engine::base::{Dur, localized};
 
 impl Scene<'_> {

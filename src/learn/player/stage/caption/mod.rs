@@ -23,7 +23,7 @@ mod reply;
 mod strays;
 
 use super::{Scene, Situation, Span};
-use crate::learn::player::ink::Ink;
+use crate::player::ink::Ink;
 use engine::base::tr;
 use engine::world::probe::view::HealthLevel;
 

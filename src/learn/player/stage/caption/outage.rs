@@ -1,25 +1,24 @@
 //! The captions that quote the account of the service.
 
-use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
-use crate::analysis::explain::outage::story;
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
+use analysis::{LostMaster, Obstacle, story};
 use engine::base::{Id, localized, tr};
 use engine::service::Reason;
 use engine::trace::FailoverKind;
 
 impl Scene<'_> {
     /// Whether a slot that has had a master is not served.
-    pub(in crate::learn::player::stage) fn is_down(&self) -> bool {
+    pub(in crate::player::stage) fn is_down(&self) -> bool {
         !self.service.causes.is_empty()
     }
 
     /// Whether the only writes that would fail are those of new keys to a half-moved slot.
-    pub(in crate::learn::player::stage) fn is_only_migration_broken(&self) -> bool {
+    pub(in crate::player::stage) fn is_only_migration_broken(&self) -> bool {
         self.is_down() && self.service.causes.iter().all(|it| it.reason == Reason::BrokenMigration)
     }
 
     /// Returns the first reason why no replica replaces this master.
-    pub(in crate::learn::player::stage) fn obstacle(&self, master: usize) -> Option<Obstacle> {
+    pub(in crate::player::stage) fn obstacle(&self, master: usize) -> Option<Obstacle> {
         self.lost_master(master)?.obstacles().into_iter().next()
     }
 

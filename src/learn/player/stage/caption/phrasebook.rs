@@ -3,7 +3,7 @@
 //! A meaning holds in every deployment and at every moment. Whatever depends on the run belongs
 //! into the other files of the caption.
 
-use crate::learn::player::transcript::CommandStatus;
+use crate::player::transcript::CommandStatus;
 use engine::base::{Localized, localized};
 use engine::world::plan::Plan;
 
@@ -496,7 +496,6 @@ const FAULTS: &[Meaning] = meanings! {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::library;
 
     #[test]
     fn each_term_stands_once_and_each_lesson_exists() {

@@ -1,13 +1,13 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
-use crate::analysis::explain::prospect::Prospect;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Phrase, Scene, Span};
+use crate::player::ink::Ink;
+use crate::player::stage::{Phrase, Scene, Span};
+use analysis::Prospect;
 use engine::base::{Dur, Id, tr};
 use engine::rerun::readiness::Readiness;
 
 impl Scene<'_> {
-    pub(in crate::learn::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
+    pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
         Some(match self.prospect_of(node)?.readiness {
             Readiness::Ready { .. } => {
                 Phrase::new(tr!(self.lang, "✓ protected", "✓ 有保护"), Ink::Good).or("✓")
@@ -21,7 +21,7 @@ impl Scene<'_> {
         })
     }
 
-    pub(in crate::learn::player::stage) fn lacks_protection(&self, node: usize) -> bool {
+    pub(in crate::player::stage) fn lacks_protection(&self, node: usize) -> bool {
         self.prospect_of(node).is_some_and(is_at_risk)
     }
 
@@ -35,7 +35,7 @@ impl Scene<'_> {
     }
 
     /// Whether the death of some master would cost more than a failover.
-    pub(in crate::learn::player::stage) fn is_unprotected(&self) -> bool {
+    pub(in crate::player::stage) fn is_unprotected(&self) -> bool {
         self.worst_prospect().is_some_and(is_at_risk)
     }
 

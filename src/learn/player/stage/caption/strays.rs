@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 
@@ -58,7 +58,7 @@ impl Scene<'_> {
     }
 
     /// Whether a master is left out of a deployment that works without it.
-    pub(in crate::learn::player::stage) fn is_stray(&self, node: usize) -> bool {
+    pub(in crate::player::stage) fn is_stray(&self, node: usize) -> bool {
         let writers = &self.service.writers;
         if !self.is_responsive(node) || !self.is_master(node) || writers.is_empty() {
             return false;

@@ -1,8 +1,8 @@
 //! The stretches of time in which clients fail, wait, or write what is then lost.
 
-use crate::learn::player::stage::writes::EndedWrite;
-use crate::learn::player::stage::{AtRisk, Cue, Scene};
-use crate::learn::player::totals::LostWrites;
+use crate::player::stage::writes::EndedWrite;
+use crate::player::stage::{AtRisk, Cue, Scene};
+use crate::player::totals::LostWrites;
 use engine::base::{Dur, Id, SimTime};
 use engine::check::ledger::{ClientSample, ClientState, RequestCounts, WriteSet};
 use engine::trace::HostId;

@@ -2,10 +2,10 @@
 
 use super::episodes::Harm;
 use super::{Episode, EpisodeKind};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::timeline::{Band, Tone};
-use crate::learn::player::stage::writes::waits_for_replicas;
-use crate::learn::player::stage::{Phrase, Scene};
+use crate::player::ink::Ink;
+use crate::player::stage::timeline::{Band, Tone};
+use crate::player::stage::writes::waits_for_replicas;
+use crate::player::stage::{Phrase, Scene};
 use engine::base::{Dur, Id, SimTime, tr};
 
 /// A client without a successful request in a band of this length is idle.

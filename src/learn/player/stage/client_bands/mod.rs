@@ -12,7 +12,7 @@ use self::episodes::{Episode, EpisodeKind, TimeRange};
 use super::timeline::Band;
 use super::writes::only_reads;
 use super::{Cue, Scene};
-use crate::learn::player::totals::LostWrites;
+use crate::player::totals::LostWrites;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::check::Cause;
 use engine::redis::tools::clients::{ClientSpec, ReadFrom};

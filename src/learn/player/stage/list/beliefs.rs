@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Cell, ListFigure, ListRow, cell, plain};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
-use crate::support::report::wrap::width;
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Phrase, Scene, Span};
 use engine::base::{Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
 use engine::trace::HostId;
 use engine::world::probe::view::{Opinion, Process};
+use support::width;
 
 /// With more nodes, those in the same trouble share a column.
 const MAX_SUBJECTS: usize = 12;

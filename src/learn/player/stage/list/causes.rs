@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::Id;
 use engine::trace::sentinel::{Kind, SentinelNote};
 use engine::trace::thought::SentinelThought;

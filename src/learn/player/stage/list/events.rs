@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::index::{EventRow, actor_of};
 use super::sentences::Weight;
 use super::{Cell, ListFigure, ListRow, Thread, cell, plain};
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span};
-use crate::learn::player::{ink::Ink, totals::LostWrites};
-use crate::support::report::grouped;
+use crate::player::stage::{Cue, Phrase, Scene, Span};
+use crate::player::{ink::Ink, totals::LostWrites};
 use engine::base::{Id, SimTime, tr};
 use engine::trace::{Event, Fact};
+use support::grouped;
 
 /// A row of the list, as far as it has happened.
 #[derive(Clone, Copy)]

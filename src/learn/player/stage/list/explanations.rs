@@ -1,6 +1,6 @@
 //! Explains the events that decide a failover.
 
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Dur, Id, tr};
 use engine::trace::sentinel::{Kind, SentinelEvent};
 use engine::trace::thought::SentinelThought;

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::causes::Causes;
 use super::sentences::{Sentence, Weight};
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Dur, Id, Lang, SimTime};
 use engine::trace::{Event, Fact, Level};
 use engine::world::probe::view::Role;

@@ -18,11 +18,11 @@ pub(super) use packets::{packet_arrow, packet_id};
 pub(crate) use parts::{Cell, ListFigure, ListRow, Thread};
 
 use super::{Cue, Scene, Span};
-use crate::learn::player::ink::Ink;
-use crate::scenario::lesson::main_figure::MainFigure;
+use crate::player::ink::Ink;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
 use engine::world::NO_HOST;
+use scenario::MainFigure;
 
 /// Further hosts are only counted.
 const MAX_NAMES: usize = 4;
@@ -41,7 +41,7 @@ impl Scene<'_> {
 
     fn timed_row(&self, id: usize, at: SimTime, cells: Vec<Cell>) -> ListRow {
         let at = self.relative(at);
-        let seconds = crate::learn::player::text::seconds(at, 3);
+        let seconds = crate::player::text::seconds(at, 3);
         let time = format!("{} s", seconds.trim_start_matches('+'));
         ListRow { id, at: Some(at), time, thread: None, cells }
     }

@@ -1,9 +1,8 @@
 //! Everything about the selected node, with a topic in each row.
 
 use super::{ListFigure, ListRow, cell, plain};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
-use crate::support::report::{grouped, wrap::width};
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Phrase, Scene, Span, format_bytes};
 use engine::base::{Dur, Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
 use engine::redis::repl::{LinkState, replid_text};
@@ -11,6 +10,7 @@ use engine::redis::server::Server;
 use engine::trace::HostId;
 use engine::world::probe::sentinels::{GroupView, WatchedView};
 use engine::world::probe::view::Process;
+use support::{grouped, width};
 
 /// The columns of the screen for a topic's name, and around its facts.
 const TOPIC_COLUMNS: usize = 17;

@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{Cell, ListFigure, cell, plain};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::arrows::message;
-use crate::learn::player::stage::labels::shortened;
-use crate::learn::player::stage::{Arrow, Cue, Scene, Span, format_bytes};
-use crate::scenario::lesson::main_figure::MainFigure;
-use crate::support::files::printable;
+use crate::player::ink::Ink;
+use crate::player::stage::arrows::message;
+use crate::player::stage::labels::shortened;
+use crate::player::stage::{Arrow, Cue, Scene, Span, format_bytes};
 use engine::base::{Id, tr};
 use engine::redis::Message;
 use engine::redis::bus::node::Flags;
@@ -16,6 +14,8 @@ use engine::redis::bus::packet::{Body, Kind, Packet};
 use engine::trace::NodeId;
 use engine::world::probe::tap::Tapped;
 use engine::world::probe::view::Opinion;
+use scenario::MainFigure;
+use support::printable;
 
 /// Spreads the ids of packets that were sent at the same time.
 const ID_SPREAD: u32 = 64;
@@ -55,7 +55,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the arrow of the packet that the viewer has selected in the list.
-    pub(in crate::learn::player::stage) fn listed_arrow(&self, cue: &Cue) -> Option<Arrow> {
+    pub(in crate::player::stage) fn listed_arrow(&self, cue: &Cue) -> Option<Arrow> {
         cue.row.filter(|_| cue.figure == MainFigure::Packets)?;
         let listed = self.listed_packets(cue);
         Some(Arrow { lit: true, ..packet_arrow(listed.packets.get(listed.selected)?) })
@@ -215,11 +215,11 @@ impl<'a> Scene<'a> {
 }
 
 /// The page has only 32 bits for an id, so ids repeat after a minute.
-pub(in crate::learn::player::stage) fn packet_id(packet: &Tapped) -> u32 {
+pub(in crate::player::stage) fn packet_id(packet: &Tapped) -> u32 {
     (packet.sent.0 as u32).wrapping_mul(ID_SPREAD)
 }
 
-pub(in crate::learn::player::stage) fn packet_arrow(packet: &Tapped) -> Arrow {
+pub(in crate::player::stage) fn packet_arrow(packet: &Tapped) -> Arrow {
     let arrow =
         message(packet.from.index(), packet.to.index(), title(&packet.message), Ink::Accent);
     Arrow { broken: packet.arrives.is_none(), ..arrow }

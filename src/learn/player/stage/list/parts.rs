@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::Serialize;
 
-use crate::learn::player::stage::{Phrase, Span};
+use crate::player::stage::{Phrase, Span};
 
 /// The most rows that a frame holds.
 const MAX_ROWS: usize = 60;

@@ -1,8 +1,8 @@
 //! The sentence of each event, and how much it matters. The steps of a failover have the words of
 //! the lanes. Other events keep the sentences of the trace, with names in place of addresses.
 
-use crate::learn::player::stage::Scene;
-use crate::learn::player::{ink::Ink, text};
+use crate::player::stage::Scene;
+use crate::player::{ink::Ink, text};
 use engine::base::{Dur, Id, tr};
 use engine::redis::Addr;
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote};

@@ -4,13 +4,13 @@ use serde::Serialize;
 
 use super::LaneSpan;
 use super::parts::first_fitting;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::Phrase;
+use crate::player::ink::Ink;
+use crate::player::stage::Phrase;
 use engine::base::SimTime;
 
 /// A state that holds from a time until the next band of its lane begins.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::learn::player::stage) struct Band {
+pub(in crate::player::stage) struct Band {
     pub from: SimTime,
     pub label: Phrase,
     pub tone: Tone,

@@ -9,12 +9,12 @@ use super::spacing::{Distance, Spacing};
 use super::state::Activity;
 use super::story::{Attempt, Step, StepKind, Story};
 use super::{FigureRoom, Lane, LaneMessage, TimeFigure, WIDE};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Phrase, Scene};
 use engine::base::{Dur, SimTime, tr};
 use engine::service::MIN_OUTAGE;
 use engine::trace::phase::Phase;
+use scenario::Pointer;
 
 /// Events of a failover that are closer share a column, like those of `kill n1 n2`.
 const SAME_INSTANT: Dur = Dur::us(10);
@@ -119,7 +119,7 @@ impl FailoverLayout {
 
 impl Scene<'_> {
     /// Returns the stops of the failover that the caption is about, as a small screen has them.
-    pub(in crate::learn::player::stage) fn usual_spacing(&self) -> Option<Spacing> {
+    pub(in crate::player::stage) fn usual_spacing(&self) -> Option<Spacing> {
         let room = FigureRoom { columns: 78, ..FigureRoom::default() };
         Some(self.lay_out(self.story()?, &Cue { room, ..Cue::default() }).spacing)
     }

@@ -3,14 +3,14 @@
 use super::parts::{columns, first_fitting};
 use super::story::{Attempt, NOTICEABLE, Step, StepKind, Story};
 use super::{PhaseColumn, WIDE};
-use crate::learn::player::failovers;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, format_clock};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::failovers;
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Phrase, Scene, format_clock};
 use engine::base::{Dur, SimTime, localized, tr};
 use engine::redis::rules::majority;
 use engine::service::MIN_OUTAGE;
 use engine::trace::phase::Phase;
+use scenario::Pointer;
 
 /// The columns for a duration, which must not depend on its growing number.
 pub(crate) const DURATION_WIDTH: u16 = 6;

@@ -7,7 +7,7 @@ use super::Story;
 use super::network::Network;
 use super::state::{Activity, Fault, State};
 use super::story::Attempt;
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Id, SimTime};
 use engine::redis::Addr;
 use engine::redis::registry::ClaimId;

@@ -7,11 +7,11 @@ use super::marks::FEW_VOTERS;
 use super::parts::{columns, first_fitting};
 use super::state::{Activity, Fault, State};
 use super::{Band, FigureRoom, Lane, LaneSpan, Story, Tone, WIDE};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Phrase, Scene, Span, format_clock};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Phrase, Scene, Span, format_clock};
 use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::service::MIN_OUTAGE;
+use scenario::Pointer;
 
 /// A client's band that lasts this much longer than a fault says when that ended.
 const LONG_AFTER_HEALING: Dur = Dur::secs(1);

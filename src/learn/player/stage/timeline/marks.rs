@@ -2,9 +2,9 @@
 
 use super::Story;
 use super::state::{Activity, Defeat};
-use crate::analysis::account::failovers::{EventKind, FailoverEvent};
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Scene, Span};
+use crate::player::ink::Ink;
+use crate::player::stage::{Scene, Span};
+use analysis::{EventKind, FailoverEvent};
 use engine::base::{Id, SimTime, tr};
 use engine::trace::{CantFailover, FailoverKind, HostId};
 
@@ -21,7 +21,7 @@ pub(super) struct Mark {
 
 /// A message that has reached its receiver.
 #[derive(Clone)]
-pub(in crate::learn::player::stage) struct Message {
+pub(in crate::player::stage) struct Message {
     pub from: usize,
     pub to: usize,
     /// The same as `arrives` if the trace does not have it.

@@ -31,7 +31,7 @@ pub(crate) use parts::*;
 pub(super) use story::Story;
 
 use super::{Cue, Scene};
-use crate::scenario::lesson::pointer::Pointer;
+use scenario::Pointer;
 
 /// A narrower figure has no numbers for its phases, and fewer digits in their durations.
 const WIDE: u16 = 90;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::state::{Fault, Peers};
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Id, SimTime};
 use engine::trace::HostId;
 use engine::world::journal::Delays;

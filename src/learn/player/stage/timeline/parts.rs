@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Tone;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Phrase, Span};
-use crate::support::report::wrap::width;
+use crate::player::ink::Ink;
+use crate::player::stage::{Phrase, Span};
+use support::width;
 
 /// The room for a figure.
 #[derive(Clone, Copy, Debug, Deserialize)]

@@ -17,7 +17,7 @@ pub(super) struct Distance {
 
 /// A moment at which something happens.
 #[derive(Clone, Copy)]
-pub(in crate::learn::player::stage) struct Stop {
+pub(in crate::player::stage) struct Stop {
     /// `None` if it is not known when, or whether.
     pub at: Option<SimTime>,
     pub x: u16,
@@ -27,7 +27,7 @@ pub(in crate::learn::player::stage) struct Stop {
 
 /// The stops from left to right. The last one is the right edge of the figure.
 #[derive(Default)]
-pub(in crate::learn::player::stage) struct Spacing {
+pub(in crate::player::stage) struct Spacing {
     pub stops: Vec<Stop>,
     /// For each stop, the distances that end there.
     granted: Vec<Vec<Distance>>,

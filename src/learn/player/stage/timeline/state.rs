@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Tone;
-use crate::learn::player::stage::Scene;
+use crate::player::stage::Scene;
 use engine::base::{Dur, Localized, localized, tr};
 use engine::redis::server::refusal::Refusal;
 use engine::world::probe::conditions::{Condition, Start};

@@ -5,10 +5,10 @@ use std::borrow::Cow;
 use super::history::Histories;
 use super::marks::{Mark, Message};
 use super::state::Activity;
-use crate::analysis::account::failovers::FailoverRecord;
-use crate::learn::player::failovers::drawn_phases;
-use crate::learn::player::stage::pace::FIRST_WRITE_FORESEEN;
-use crate::learn::player::stage::{Cue, Scene, successor};
+use crate::player::failovers::drawn_phases;
+use crate::player::stage::pace::FIRST_WRITE_FORESEEN;
+use crate::player::stage::{Cue, Scene, successor};
+use analysis::FailoverRecord;
 use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
 use engine::trace::HostId;
@@ -27,7 +27,7 @@ const SENTINEL_NEWS_TIME: Dur = Dur::secs(5);
 
 /// A master that has been replaced, or would have to be.
 #[derive(Clone, Copy)]
-pub(in crate::learn::player::stage) struct Attempt {
+pub(in crate::player::stage) struct Attempt {
     pub victim: usize,
     pub began: SimTime,
     /// It may lie ahead.
@@ -35,7 +35,7 @@ pub(in crate::learn::player::stage) struct Attempt {
 }
 
 #[derive(Clone, Copy)]
-pub(in crate::learn::player::stage) struct Promotion {
+pub(in crate::player::stage) struct Promotion {
     pub winner: usize,
     pub at: SimTime,
     pub milestones: Milestones,
@@ -59,7 +59,7 @@ pub(super) enum StepKind {
 
 /// What a figure draws of one failover, with what is known of its future.
 #[derive(Clone)]
-pub(in crate::learn::player::stage) struct Story {
+pub(in crate::player::stage) struct Story {
     pub attempt: Attempt,
     /// The other masters or the sentinels, and the victim's replicas, when it began.
     pub(super) voters: Vec<usize>,
@@ -128,7 +128,7 @@ impl Story {
 
 impl Scene<'_> {
     /// Returns the failovers that have begun, in that order.
-    pub(in crate::learn::player::stage) fn attempts(&self) -> Vec<Attempt> {
+    pub(in crate::player::stage) fn attempts(&self) -> Vec<Attempt> {
         if self.world.formed_at.is_none() || !self.can_fail_over() {
             return Vec::new();
         }
@@ -174,12 +174,12 @@ impl Scene<'_> {
         })
     }
 
-    pub(in crate::learn::player::stage) fn is_open(&self, attempt: &Attempt) -> bool {
+    pub(in crate::player::stage) fn is_open(&self, attempt: &Attempt) -> bool {
         attempt.promotion.is_none_or(|promotion| promotion.at > self.now())
     }
 
     /// Returns the failover that the caption is about.
-    pub(in crate::learn::player::stage) fn story(&self) -> Option<&Story> {
+    pub(in crate::player::stage) fn story(&self) -> Option<&Story> {
         self.derived.story.get_or_init(|| Some(self.tell(self.followed_attempt()?))).as_ref()
     }
 

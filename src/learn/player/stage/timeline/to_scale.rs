@@ -9,11 +9,11 @@ use super::parts::{columns, first_fitting};
 use super::state::Activity;
 use super::story::Attempt;
 use super::{Tick, TimeFigure};
-use crate::analysis::explain::marks::past_marks;
-use crate::learn::player::ink::Ink;
-use crate::learn::player::stage::{Cue, Scene, Span};
-use crate::scenario::lesson::pointer::Pointer;
+use crate::player::ink::Ink;
+use crate::player::stage::{Cue, Scene, Span};
+use analysis::past_marks;
 use engine::base::{Dur, Id, SimTime, tr};
+use scenario::Pointer;
 
 /// The axis grows by this step, so that nothing on it moves with every frame.
 const AXIS_STEP: Dur = Dur::secs(5);
@@ -23,7 +23,7 @@ const AXIS_MARGIN: u16 = 8;
 
 impl Scene<'_> {
     /// Returns the latest minute, with lanes for the clients and for the nodes in trouble.
-    pub(in crate::learn::player::stage) fn recent_figure(&self, cue: &Cue) -> TimeFigure {
+    pub(in crate::player::stage) fn recent_figure(&self, cue: &Cue) -> TimeFigure {
         let passed = self.now().since(self.formed_at().min(self.now()));
         let steps = passed.0.div_ceil(AXIS_STEP.0).max(2);
         let from = self.formed_at() + AXIS_STEP * steps.saturating_sub(MAX_AXIS_STEPS);

@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use ratatui::layout::{Position, Rect};
 
 use super::{Board, Route, cell_at, ink, junction, may_share_cells};
-use crate::learn::player::stage::{Arrow, ArrowKind};
-use crate::learn::tui::stage::{StageCanvas, columns};
+use crate::player::stage::{Arrow, ArrowKind};
+use crate::tui::stage::{StageCanvas, columns};
 
 /// See [`junction`].
 const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 
 use super::search::Way;
 use super::{Board, Ground};
-use crate::learn::player::stage::Arrow;
+use crate::player::stage::Arrow;
 
 /// The last board. A way depends only on the ground, its arrow, and the arrows before it.
 #[derive(Default)]

@@ -8,8 +8,8 @@ mod search;
 use ratatui::layout::{Position, Rect};
 
 use super::cast::HostArea;
-use crate::learn::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
-use crate::learn::tui::theme::Ink;
+use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH};
+use crate::tui::theme::Ink;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Heading {

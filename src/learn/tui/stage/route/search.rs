@@ -10,7 +10,7 @@ use std::ops::Range;
 use ratatui::layout::{Position, Rect};
 
 use super::{Board, Ground, Heading, Route, may_share_cells};
-use crate::learn::player::stage::Arrow;
+use crate::player::stage::Arrow;
 
 // The costs of a way.
 const COLUMN_COST: u32 = 4;

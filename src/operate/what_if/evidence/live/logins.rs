@@ -1,9 +1,9 @@
 //! The passwords for servers and for sentinels, from the environment.
 
 use super::visit::Login;
-use crate::operate::what_if::evidence::Asked;
-use crate::support::platform::variable;
+use crate::what_if::evidence::Asked;
 use engine::base::{Bilingual, Error, error, text};
+use support::variable;
 
 pub(super) struct Logins {
     pub server: Option<Login>,

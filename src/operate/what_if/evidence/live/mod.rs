@@ -14,13 +14,13 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use super::{Address, Asked, Fields, Silence, SlotClaims, questions};
-use crate::support::files::{printable, shell_quote};
 use engine::base::{Bilingual, Error, error, listed, text};
 use engine::redis_output::MAX_TEXT_BYTES;
 use logins::Logins;
 use replies::{Lead, Visit};
-pub(crate) use shell::script;
-pub(crate) use target::LiveTarget;
+pub use shell::script;
+use support::{printable, shell_quote};
+pub use target::LiveTarget;
 
 /// The timeout for a connection and for each reply, in seconds.
 const TIMEOUT_S: u64 = 3;
@@ -39,7 +39,7 @@ const BYTES_PER_COUNT: usize = 90;
 ///
 /// # Errors
 /// If none of the addresses is that of a cluster node or a sentinel that replies.
-pub(crate) fn collect(
+pub fn collect(
     targets: &[LiveTarget],
     group: Option<&str>,
     warn: &dyn Fn(Error),
@@ -292,7 +292,7 @@ mod tests {
     use std::net::TcpListener;
 
     use super::*;
-    use crate::operate::what_if::evidence::Evidence;
+    use crate::what_if::evidence::Evidence;
     use engine::resp::{Protocol, Value};
 
     /// Replies to the questions for a cluster node, on one connection.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::io;
 
 use super::visit::{Login, ask_first, connect};
-use crate::operate::what_if::evidence::permissions::{
+use crate::what_if::evidence::permissions::{
     ALLOWED, COMMAND_INFO, COMMAND_LIST, DRYRUN, GETUSER, OTHER_CLIENTS, REQUESTS, SUBSCRIBERS,
     client_field, command_of, is_named_sentinel, sentinel_clients,
 };
-use crate::operate::what_if::evidence::{Address, Connection};
+use crate::what_if::evidence::{Address, Connection};
 use engine::resp::Value;
 
 /// Maximum number of users to ask about.

@@ -6,10 +6,10 @@ use super::logins::password_hint;
 use super::script_hint;
 use super::target::is_valid_address;
 use super::visit::{Login, query_process};
-use crate::operate::what_if::evidence::{Address, Asked, Evidence, RecordFlag, Silence, Witness};
-use crate::support::files::printable;
+use crate::what_if::evidence::{Address, Asked, Evidence, RecordFlag, Silence, Witness};
 use engine::base::{Bilingual, Error, Lang, text};
 use engine::redis_output::NodeFlags;
+use support::printable;
 
 /// The replies of one process.
 pub(super) struct Visit {

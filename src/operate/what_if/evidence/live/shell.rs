@@ -2,15 +2,15 @@
 
 use super::permissions::MAX_USERS;
 use super::{LiveTarget, MAX_COUNTS, MAX_PROCESSES, TIMEOUT_S};
-use crate::operate::what_if::evidence::permissions::REQUESTS;
-use crate::operate::what_if::evidence::{Asked, HUNG, questions};
-use crate::support::files::shell_quote;
+use crate::what_if::evidence::permissions::REQUESTS;
+use crate::what_if::evidence::{Asked, HUNG, questions};
+use support::shell_quote;
 
 /// The script's variable with the sentinels' name for the master. The shell must expand it.
 const GROUP_VARIABLE: &str = "\"$group\"";
 
 /// Returns a shell script that writes the same transcript as [`super::collect`].
-pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
+pub fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
     let addresses = Vec::from_iter(targets.iter().map(|target| target.address.to_string()));
     let address = addresses.first().map_or("127.0.0.1:6379", String::as_str);
     let others = addresses.get(1..).unwrap_or_default().join(" ");

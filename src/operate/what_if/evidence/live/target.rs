@@ -1,9 +1,9 @@
 //! The address of the first process to ask, from the command line.
 
-use crate::operate::what_if::evidence::Address;
+use crate::what_if::evidence::Address;
 use engine::base::{Error, error, text};
 
-pub(crate) struct LiveTarget {
+pub struct LiveTarget {
     pub address: Address,
     pub user: Option<String>,
     pub uses_tls: bool,

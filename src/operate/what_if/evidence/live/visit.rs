@@ -6,9 +6,9 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use super::TIMEOUT_S;
-use crate::operate::what_if::evidence::{Address, Connection, HUNG};
-use crate::slot::SlotSet;
+use crate::what_if::evidence::{Address, Connection, HUNG};
 use engine::resp::Value;
+use slot::SlotSet;
 
 const TIMEOUT: Duration = Duration::from_secs(TIMEOUT_S);
 /// Maximum number of IP addresses to try for a name.

@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::meanings::meaning;
-use crate::operate::what_if::evidence::{Address, Fields, Role, skim};
-use crate::operate::what_if::is_loopback;
+use crate::what_if::evidence::{Address, Fields, Role, skim};
+use crate::what_if::is_loopback;
 use engine::base::tr;
-use engine::redis_output::paste::{Kind, kind};
+use support::paste::{Kind, kind};
 
 /// Returns the clues of a text. The meanings of its errors come last, because they say least.
-pub(crate) fn clues(text: &str) -> Vec<String> {
+pub fn clues(text: &str) -> Vec<String> {
     let witnesses = skim(text);
     let replicas = witnesses.iter().filter(|witness| witness.fields.role() == Some(Role::Replica));
     let replicas = BTreeSet::from_iter(replicas.filter_map(|witness| witness.address.as_ref()));

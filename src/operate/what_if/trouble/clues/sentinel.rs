@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::explain::obstacle::{LostMaster, Obstacle, Votes};
-use crate::analysis::explain::watch::votes_needed;
-use crate::operate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
-use crate::operate::what_if::trouble::sentinel::record::shows_life;
-use crate::support::report::{abbreviated_names, sentence};
+use crate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
+use crate::what_if::trouble::sentinel::record::shows_life;
+use analysis::{LostMaster, Obstacle, Votes, votes_needed};
 use engine::base::tr;
+use support::{abbreviated_names, sentence};
 
 /// What a reply to SENTINEL REPLICAS or SENTINELS shows of a process.
 #[derive(Clone, Copy)]

@@ -1,12 +1,12 @@
 //! The clues in the replies of one server to INFO and CLUSTER INFO.
 
-use crate::operate::what_if::evidence::{Fields, Role, Witness};
-use crate::operate::what_if::trouble::symptom::Symptom;
-use crate::operate::what_if::trouble::table::roughly;
-use crate::operate::what_if::trouble::way_out::cure_of_symptom;
-use crate::slot::SLOTS;
-use crate::support::report::{counted, sentence};
+use crate::what_if::evidence::{Fields, Role, Witness};
+use crate::what_if::trouble::symptom::Symptom;
+use crate::what_if::trouble::table::roughly;
+use crate::what_if::trouble::way_out::cure_of_symptom;
 use engine::base::{Dur, tr};
+use slot::SLOTS;
+use support::{counted, sentence};
 
 /// Older servers count the time without a link from 1970 if they never had one.
 const NEVER_LINKED_SECONDS: i64 = 1_000_000_000;

@@ -3,13 +3,13 @@
 use super::roster::ClusterRoster;
 use super::shards::{ShardLayout, UnaccountedKeys};
 use super::tables::slots_of;
-use crate::operate::what_if::evidence::{Witness, count_field, counted_keys};
-use crate::operate::what_if::trouble::deployment::Deployment;
-use crate::operate::what_if::trouble::node::ObservedNode;
-use crate::slot::{SLOTS, SlotSet};
-use crate::support::report::counted;
+use crate::what_if::evidence::{Witness, count_field, counted_keys};
+use crate::what_if::trouble::deployment::Deployment;
+use crate::what_if::trouble::node::ObservedNode;
 use engine::base::tr;
 use engine::redis_output::OpenSlot;
+use slot::{SLOTS, SlotSet};
+use support::counted;
 
 pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     let lacks_counts = |node: &ObservedNode| {

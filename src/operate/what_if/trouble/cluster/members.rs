@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::tables::{TableView, TableViews};
-use crate::operate::what_if::evidence::{Address, Witness};
+use crate::what_if::evidence::{Address, Witness};
 use engine::redis_output::{NodeFlags, NodeName, NodesText};
 
 #[derive(Default)]

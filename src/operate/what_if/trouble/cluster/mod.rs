@@ -13,15 +13,15 @@ use super::Assumptions;
 use super::deployment::{Citation, Deployment};
 use super::node::{ObservedNode, Presence};
 use super::takeover::is_stuck;
-use crate::operate::what_if::evidence::{Evidence, SlotClaims};
-use crate::slot::SLOTS;
-use crate::support::report::counted;
+use crate::what_if::evidence::{Evidence, SlotClaims};
 use engine::base::{Dur, tr};
 use engine::redis::bus::failover::is_too_old;
 use engine::redis_output::{NodeFlags, NodeLine};
 use engine::world::plan::Formation;
 use roster::ClusterRoster;
 use shards::ShardLayout;
+use slot::SLOTS;
+use support::counted;
 pub(super) use tables::slots_of;
 use tables::{TableView, count_slots};
 

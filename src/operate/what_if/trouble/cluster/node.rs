@@ -4,9 +4,9 @@ use super::roster::ClusterRoster;
 use super::shards::ShardLayout;
 use super::tables::{TableView, slots_of};
 use super::{FULL_COVERAGE, is_flagged, lacks_coverage};
-use crate::operate::what_if::evidence::{Address, Evidence};
-use crate::operate::what_if::trouble::Assumptions;
-use crate::operate::what_if::trouble::node::{ObservedNode, PeerView, Presence};
+use crate::what_if::evidence::{Address, Evidence};
+use crate::what_if::trouble::Assumptions;
+use crate::what_if::trouble::node::{ObservedNode, PeerView, Presence};
 use engine::base::{Dur, tr};
 use engine::redis_output::{NodeFlags, NodeLine};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::members::{RosterMember, identify};
 use super::tables::{TableView, TableViews};
-use crate::operate::what_if::evidence::Evidence;
+use crate::what_if::evidence::Evidence;
 use engine::redis_output::{NodeLine, NodeName};
 
 pub(super) struct ClusterRoster<'a> {

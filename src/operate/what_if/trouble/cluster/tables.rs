@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::operate::what_if::evidence::{Evidence, Witness};
-use crate::slot::{SLOTS, SlotSet};
+use crate::what_if::evidence::{Evidence, Witness};
 use engine::base::Dur;
 use engine::redis_output::{NodeFlags, NodeLine, NodeName, NodesText};
+use slot::{SLOTS, SlotSet};
 
 /// A PING that is older than this has been lost.
 const OVERDUE: Dur = Dur::secs(2);
@@ -153,7 +153,7 @@ impl<'a> TableView<'a> {
     }
 }
 
-pub(in crate::operate::what_if::trouble) fn slots_of(line: &NodeLine) -> SlotSet {
+pub(in crate::what_if::trouble) fn slots_of(line: &NodeLine) -> SlotSet {
     let mut slots = SlotSet::default();
     for &(first, last) in &line.slots {
         slots.insert_range(first..=last);

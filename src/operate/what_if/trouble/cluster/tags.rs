@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::slot::{SLOTS, key_slot};
+use slot::{SLOTS, key_slot};
 
 /// For each slot, the smallest number that hashes to it.
 static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {

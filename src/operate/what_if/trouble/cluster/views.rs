@@ -7,13 +7,13 @@ use super::roster::ClusterRoster;
 use super::shards::ShardLayout;
 use super::tables::{TableView, slots_of};
 use super::tags::tag_of;
-use crate::analysis::advice::diagnosis::{Problem, ProblemKind};
-use crate::operate::what_if::trouble::deployment::{Deployment, hosts};
-use crate::operate::what_if::trouble::node::ObservedNode;
-use crate::slot::{SLOTS, SlotSet, key_slot};
+use crate::what_if::trouble::deployment::{Deployment, hosts};
+use crate::what_if::trouble::node::ObservedNode;
+use analysis::{Problem, ProblemKind};
 use engine::base::{Dur, tr};
 use engine::redis_output::{NodeFlags, NodeLine, OpenSlot};
 use engine::world::plan::Action;
+use slot::{SLOTS, SlotSet, key_slot};
 
 /// The most slots of one node that are reassigned or opened one by one.
 const MAX_SLOTS: usize = 16;

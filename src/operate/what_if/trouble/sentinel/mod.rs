@@ -14,7 +14,7 @@ use super::deployment::{Citation, Deployment};
 use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::Symptom;
 use super::takeover::is_stuck;
-use crate::operate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
+use crate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
 use engine::base::{Dur, tr};
 use engine::world::plan::Formation;
 use record::{gets_replies, is_rejected, is_replica, time};

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use super::record::{gets_replies, info_in, is_rejected, is_too_old, shows_life, time};
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{MAX_SETTING, PASSWORD};
-use crate::operate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
-use crate::operate::what_if::trouble::Assumptions;
-use crate::operate::what_if::trouble::node::{ObservedNode, PORT, Presence, ServedKeys, ip};
-use crate::slot::{SLOTS, SlotSet};
+use crate::what_if::evidence::{Address, Fields, RecordFlag, Witness};
+use crate::what_if::trouble::Assumptions;
+use crate::what_if::trouble::node::{ObservedNode, PORT, Presence, ServedKeys, ip};
 use engine::base::{Dur, tr};
 use engine::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
+use slot::{SLOTS, SlotSet};
 
 pub(super) fn node(
     process: usize,

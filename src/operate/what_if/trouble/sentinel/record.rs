@@ -1,6 +1,6 @@
 //! What one record in a sentinel's replies says about a process.
 
-use crate::operate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
+use crate::what_if::evidence::{Evidence, Fields, RecordFlag, Role};
 use engine::base::Dur;
 use engine::redis::sentinel::max_link_down;
 

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use super::record::is_replica;
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{PASSWORD, SETTLED, followed};
-use crate::operate::what_if::evidence::Role;
-use crate::operate::what_if::trouble::deployment::Deployment;
-use crate::operate::what_if::trouble::node::PORT;
+use crate::what_if::evidence::Role;
+use crate::what_if::trouble::deployment::Deployment;
+use crate::what_if::trouble::node::PORT;
 use engine::base::tr;
 use engine::world::plan::Action;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::record::{gets_replies, is_rejected, is_replica};
-use crate::operate::what_if::evidence::{Address, Evidence, Fields, RecordFlag, Witness};
+use crate::what_if::evidence::{Address, Evidence, Fields, RecordFlag, Witness};
 use engine::params::SENTINEL_PORT;
 
 /// The position of the server that was the master when all was well.
-pub(in crate::operate::what_if::trouble) const MASTER: usize = 0;
+pub(in crate::what_if::trouble) const MASTER: usize = 0;
 
 /// The replies of one sentinel.
 pub(super) struct SentinelReplies<'a> {

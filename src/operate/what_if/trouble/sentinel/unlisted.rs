@@ -2,9 +2,9 @@
 
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::sharing_an_id;
-use crate::operate::what_if::evidence::HELLO;
-use crate::operate::what_if::trouble::deployment::Deployment;
-use crate::operate::what_if::trouble::node::{ObservedNode, Presence};
+use crate::what_if::evidence::HELLO;
+use crate::what_if::trouble::deployment::Deployment;
+use crate::what_if::trouble::node::{ObservedNode, Presence};
 use engine::base::tr;
 
 pub(super) fn add(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {

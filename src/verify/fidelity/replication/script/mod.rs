@@ -7,13 +7,13 @@ mod scenarios;
 use std::{ops::Range, sync::Arc};
 
 use super::deployment::{self, Procedure};
-use crate::lab::measure::Metrics;
-use crate::verify::fidelity::script::{Script, secs};
+use crate::fidelity::script::{Script, secs};
 use engine::base::{Dur, Rng, SimTime};
 use engine::resp::Value;
 use engine::trace::{HostId, Level};
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
+use lab::Metrics;
 
 /// Timeout in seconds for a node to reply, a replica to connect or the deployment to sync.
 const LIMIT: f64 = 120.0;

@@ -1,12 +1,12 @@
 //! The replication recorder's scenarios. All pauses and timeouts are the script's.
 
 use super::{Abandoned, M1, R1, R2, Recorder, Via};
-use crate::lab::measure::round1;
-use crate::verify::fidelity::replication::deployment::{Cut, PORT, Procedure};
-use crate::verify::fidelity::replication::steps::{self, MASTER, REPLICA};
-use crate::verify::fidelity::script::{Script as _, median, round2};
+use crate::fidelity::replication::deployment::{Cut, PORT, Procedure};
+use crate::fidelity::replication::steps::{self, MASTER, REPLICA};
+use crate::fidelity::script::{Script as _, median, round2};
 use engine::trace::HostId;
 use engine::world::plan::Action;
+use lab::round1;
 
 /// How long and how often R1lag samples the offsets.
 const SAMPLING_MS: f64 = 24_000.0;

@@ -8,9 +8,7 @@ use std::sync::Arc;
 
 use super::setup::{GROUP, Knobs, Setup};
 use super::{events::events, writers};
-use crate::lab::measure::{Metrics, round1};
-use crate::operate::ingest::sentinel_metrics::{Extract, Line, Marks, extract};
-use crate::verify::fidelity::script::{KILL, Script, secs};
+use crate::fidelity::script::{KILL, Script, secs};
 use engine::base::Address;
 use engine::base::{Dur, Quantiles, Rng};
 use engine::redis::Addr;
@@ -18,6 +16,8 @@ use engine::redis::tools::clients::sentinel::{Preset, SentinelClient, SentinelCl
 use engine::trace::sentinel::{Kind, SentinelEvent, Watched};
 use engine::trace::{Fact, HostId, Level};
 use engine::world::{World, host::Program};
+use lab::{Metrics, round1};
+use operate::{Extract, Line, Marks, extract};
 
 /// The time for a command on a new connection. It was measured with 900 commands to idle sentinels,
 /// then scaled up by 50% because the writers run as threads in the same Python interpreter.

@@ -2,15 +2,15 @@
 //! seconds.
 
 use super::Recorder;
-use crate::lab::measure::round1;
-use crate::verify::fidelity::script::Script as _;
-use crate::verify::fidelity::sentinel::{setup::GROUP, writers};
+use crate::fidelity::script::Script as _;
+use crate::fidelity::sentinel::{setup::GROUP, writers};
 use engine::base::Address;
 use engine::base::{Dur, Quantiles};
 use engine::redis::{Addr, tools::clients::sentinel::Preset};
 use engine::resp::Value;
 use engine::trace::{HostId, sentinel::Kind};
 use engine::world::plan::Action;
+use lab::round1;
 
 /// The length of the partition in T6.
 const PARTITION_MS: f64 = 15_000.0;

@@ -1,22 +1,22 @@
 //! Says what has come of a command in this run.
 
 use super::Reply;
-use crate::learn::player::last_action::{LastAction, Snapshot};
-use crate::learn::player::stage::labels::key_name;
-use crate::learn::player::stage::{Scene, followed::error_code};
-use crate::learn::player::transcript::{CommandExchange, CommandStatus};
-use crate::slot::{hash_tag, key_slot};
+use crate::player::last_action::{LastAction, Snapshot};
+use crate::player::stage::labels::key_name;
+use crate::player::stage::{Scene, followed::error_code};
+use crate::player::transcript::{CommandExchange, CommandStatus};
 use engine::base::{Id, tr};
 use engine::redis::server::command::CommandFlags;
 use engine::trace::HostId;
 use engine::world::World;
+use slot::{hash_tag, key_slot};
 
 /// The prefixes with which redis-cli marks a complaint.
 const COMPLAINT_MARKS: [&str; 4] = ["[ERR] ", "[WARNING] ", "*** WARNING", "*** Cluster seems"];
 
 impl Scene<'_> {
     /// Says what has come of a command in this run. Its general meaning is not included.
-    pub(in crate::learn::player::stage::caption) fn explain_outcome(
+    pub(in crate::player::stage::caption) fn explain_outcome(
         &self,
         reply: &Reply<'_>,
         last: &LastAction<'_>,

@@ -4,14 +4,14 @@
 mod finding;
 
 use super::phrasebook::{self, Meaning};
-use crate::learn::player::connection;
-use crate::learn::player::stage::followed::words_of;
-use crate::learn::player::transcript::{CommandExchange, CommandStatus};
-use crate::slot::hash_tag;
+use crate::player::connection;
+use crate::player::stage::followed::words_of;
+use crate::player::transcript::{CommandExchange, CommandStatus};
 use engine::base::Bytes;
 use engine::redis::server::command::{self, CommandFlags};
 use engine::world::probe::command_writes::keys_of;
 use engine::world::{World, plan::Action};
+use slot::hash_tag;
 
 /// A command whose reply the caption explains.
 pub(super) struct Reply<'a> {

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{Player, sum_before};
-use crate::analysis::account::Account;
-use crate::analysis::explain::summary::Summary;
-use crate::learn::player::stage::{Cue, Scene};
+use crate::player::stage::{Cue, Scene};
+use analysis::{Account, Summary};
 use engine::base::Id;
 use engine::check::ledger::{LossCourse, LossGroup};
 use engine::check::{self, Outcome, Script, ledger};

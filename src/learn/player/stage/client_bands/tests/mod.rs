@@ -5,8 +5,8 @@ mod judge;
 mod stories;
 mod sweep;
 
-use crate::learn::player::stage::Cue;
-use crate::learn::player::stage::test_player::{Player, actions_of, parse, pick};
+use crate::player::stage::Cue;
+use crate::player::stage::test_player::{Player, actions_of, parse, pick};
 
 impl Player {
     /// Returns the labels of [`Player::lane_with_sums`] without the sums.

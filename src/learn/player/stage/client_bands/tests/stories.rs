@@ -1,6 +1,6 @@
 use super::judge::{Coverage, judge, plain_run};
 use super::{Player, parse, sum_before};
-use crate::learn::player::{accounts::Accounts, stage::Cue};
+use crate::player::{accounts::Accounts, stage::Cue};
 use engine::{base::Dur, check::ledger};
 
 const NOTHING_LOST: &str = "No acknowledged write was lost.";
@@ -216,7 +216,7 @@ fn a_healed_cut_is_not_healthy_while_the_old_master_refuses_or_its_client_fails(
 #[ignore = "slow: .ci/run slow"]
 fn no_lesson_is_healthy_while_a_master_refuses_or_a_client_fails() {
     let mut wrong = Vec::new();
-    for (name, lesson) in crate::scenario::library::lessons() {
+    for (name, lesson) in scenario::built_in_lessons() {
         let mut player = Player::of(&lesson);
         let mut failed_before = 0;
         for ms in (0..lesson.script.end.as_ms()).step_by(100) {

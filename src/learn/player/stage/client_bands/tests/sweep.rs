@@ -1,8 +1,8 @@
 use super::judge::{Coverage, judge};
 use super::{Player, actions_of, parse, pick};
-use crate::scenario::{Scenario, library, save::with_steps};
-use crate::support::sweep;
 use engine::base::{Dur, Rng};
+use sampling::sweep;
+use scenario::{Scenario, action_step_text};
 
 const LENGTH_MS: u64 = 24_000;
 const CLUSTER: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'
@@ -68,7 +68,7 @@ fn judge_random_scenario(seed: u64, coverage: &mut Coverage) {
     let lines = random_lines(rng, is_cluster);
     println!("seed {seed}\n{text}{lines:?}");
     let plan = parse(&text).plan;
-    let mut scripted = Vec::new();
+    let mut scripted = text.clone();
     let mut typed = Vec::new();
     for (at, line) in lines {
         if rng.below(2) == 0 {
@@ -76,10 +76,10 @@ fn judge_random_scenario(seed: u64, coverage: &mut Coverage) {
             continue;
         }
         for action in actions_of(&line, &plan) {
-            scripted.push((Dur::ms(at), action));
+            scripted += &action_step_text(&plan, Dur::ms(at), &action);
         }
     }
-    let plan = parse(&with_steps(&text, &plan, &scripted)).plan;
+    let plan = parse(&scripted).plan;
     let mut player = Player::new(&plan, seed).expect("the deployment forms");
     for (at, line) in typed {
         player.go(at + 3000);

@@ -8,17 +8,15 @@ use rayon::prelude::*;
 use super::history::Histories;
 use super::story::StepKind;
 use super::{FigureRoom, Story, TimeFigure, parts::columns};
-use crate::analysis::explain::summary::Summary;
-use crate::learn::player::stage::test_player::{Player, parse, pick};
-use crate::learn::player::stage::{Cue, Scene};
-use crate::scenario::console::{self, Request};
-use crate::scenario::save::with_steps;
-use crate::scenario::{Scenario, library};
-use crate::support::sweep;
+use crate::player::stage::test_player::{Player, parse, pick};
+use crate::player::stage::{Cue, Scene};
+use analysis::Summary;
 use engine::base::{Dur, Rng, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::{Level, phase::Phase};
 use engine::world::{World, time_travel::Timeline};
+use sampling::sweep;
+use scenario::{Request, Scenario, action_step_text};
 
 /// Longer runs are judged up to here.
 const LONGEST_RUN: Dur = Dur::secs(60);
@@ -98,13 +96,14 @@ fn with_further_faults(text: &str, seed: u64) -> Scenario {
         let node = &plan.nodes[rng.below(plan.nodes.len() as u32) as usize].name;
         let line = pick(rng, &Vec::from_iter(FURTHER_FAULTS.split(", "))).replace('#', node);
         // Not every fault suits every node.
-        if let Ok(Request::Do(all)) = console::parse(&line, &plan, 0) {
+        if let Ok(Request::Do(all)) = scenario::parse_line(&line, &plan, 0) {
             let at = Dur::ms(500 + rng.below64(12_000));
             actions.extend(all.into_iter().map(|action| (at, action)));
         }
     }
     actions.sort_by_key(|(at, _)| *at);
-    parse(&with_steps(text, &plan, &actions))
+    let steps = actions.iter().map(|(at, action)| action_step_text(&plan, *at, action));
+    parse(&(text.to_string() + &String::from_iter(steps)))
 }
 
 /// Half of the moments are those of main events, because most phases are too short to be hit.

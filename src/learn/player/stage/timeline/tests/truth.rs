@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::learn::player::stage::timeline::lanes::AND;
+use crate::player::stage::timeline::lanes::AND;
 use engine::base::{Dur, Id, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::HostId;

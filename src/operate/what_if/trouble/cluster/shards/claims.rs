@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 
 use super::{ShardPlace, owner};
-use crate::operate::what_if::trouble::cluster::roster::ClusterRoster;
-use crate::operate::what_if::trouble::cluster::tables::slots_of;
-use crate::slot::SlotSet;
+use crate::what_if::trouble::cluster::roster::ClusterRoster;
+use crate::what_if::trouble::cluster::tables::slots_of;
 use engine::redis_output::NodeLine;
+use slot::SlotSet;
 
 #[derive(Default)]
-pub(in crate::operate::what_if::trouble::cluster) struct SettledClaims {
+pub(in crate::what_if::trouble::cluster) struct SettledClaims {
     /// The slots that some node claims.
     pub slots: SlotSet,
     /// The replicas that have replaced a master which does not know it yet.

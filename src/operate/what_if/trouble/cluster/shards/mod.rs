@@ -13,10 +13,10 @@ use std::collections::BTreeMap;
 use super::keys::unaccounted;
 use super::roster::ClusterRoster;
 use super::tags::tag_of;
-use crate::operate::what_if::trouble::node::ServedKeys;
-use crate::slot::{SLOTS, SlotSet};
+use crate::what_if::trouble::node::ServedKeys;
 use claims::SettledClaims;
 use engine::world::plan::{Formation, NodeLayout};
+use slot::{SLOTS, SlotSet};
 
 pub(super) struct ShardLayout {
     /// One entry for each member. Every slot has a master, unless none is claimed.

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 
 use super::{ShardPlace, owner};
-use crate::operate::what_if::trouble::cluster::members::RosterMember;
-use crate::operate::what_if::trouble::cluster::roster::ClusterRoster;
-use crate::slot::SlotSet;
+use crate::what_if::trouble::cluster::members::RosterMember;
+use crate::what_if::trouble::cluster::roster::ClusterRoster;
 use engine::redis_output::NodeFlags;
+use slot::SlotSet;
 
 /// Gives each replica the master that its line names. If no table lists that master, and it may
 /// have had the `free` slots, it is added to the roster and the layout.

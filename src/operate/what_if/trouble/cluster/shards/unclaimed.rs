@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{ShardPlace, UnaccountedKeys, owner};
-use crate::operate::what_if::evidence::count_field;
-use crate::operate::what_if::trouble::cluster::roster::ClusterRoster;
-use crate::operate::what_if::trouble::cluster::tables::slots_of;
-use crate::slot::{SLOTS, SlotSet};
+use crate::what_if::evidence::count_field;
+use crate::what_if::trouble::cluster::roster::ClusterRoster;
+use crate::what_if::trouble::cluster::tables::slots_of;
+use slot::{SLOTS, SlotSet};
 
 /// Assigns the slots whose owner the keys or an outdated table suggest, and returns the rest.
 pub(super) fn assign_by_evidence(

@@ -7,7 +7,7 @@
 //! to the common one.
 //!
 //! ```
-//! use slotscope_engine::redis_output::paste::log::Unwrapper;
+//! use slotscope_crate::support::files::paste::log::Unwrapper;
 //!
 //! let mut unwrapper = Unwrapper::default();
 //! let line = unwrapper
@@ -24,7 +24,7 @@ use serde_json::Value;
 use super::log_names::{file_name, name_in_command, name_in_heading, name_in_json, name_in_prefix};
 use super::syslog::{Syslog, timestamp_len};
 use super::without_colours;
-use crate::base::lookalike::plain_sentences;
+use engine::base::lookalike::plain_sentences;
 
 /// A log line without the timestamps, names and headers that other tools have added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

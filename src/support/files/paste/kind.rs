@@ -3,10 +3,10 @@
 use std::{cmp::Reverse, collections::BTreeMap, fmt};
 
 use super::shell::is_number;
-use crate::base::{Bilingual, listed, tr};
-use crate::params::directive;
-use crate::redis_output::NodeName;
-use crate::slot::SLOTS;
+use engine::base::{Bilingual, listed, tr};
+use engine::params::directive;
+use engine::redis_output::NodeName;
+use slot::SLOTS;
 
 pub(super) const INFO_SECTIONS: &[&str] = &[
     "Server",

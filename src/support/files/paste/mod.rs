@@ -10,7 +10,7 @@
 //! lines.
 //!
 //! ```
-//! use slotscope_engine::redis_output::paste::{Kind, clean, kind};
+//! use slotscope_support::paste::{Kind, clean, kind};
 //!
 //! let pasted = clean(
 //!     "10.0.0.1:7000> cluster info\r\ncluster_state:ok\r\ncluster_slots_ok:16384\r\n",
@@ -46,8 +46,8 @@ pub use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub use transcript::{CliLogin, Exchange, Question, Transcript, parse_question};
 
-use crate::base::lookalike;
-use crate::base::tr;
+use engine::base::lookalike;
+use engine::base::tr;
 
 /// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use super::shell::{is_cli, runs_cli, split_cli_prompt, strip_shell_prompt};
 use super::{Line, Pasted, cleaned_lines, join};
-use crate::redis_output::address::{Address, DEFAULT_PORT};
-use crate::resp::split_words;
+use engine::redis_output::{Address, DEFAULT_PORT};
+use engine::resp::split_words;
 
 /// The options of redis-cli that take a value, other than the address.
 const OPTIONS_WITH_VALUE: &[&str] = &[

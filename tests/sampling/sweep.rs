@@ -1,5 +1,5 @@
 //! Tests that sweep over many cases. `cargo test` runs a sample of each sweep, and
-//! `SLOTSCOPE_EXHAUSTIVE=1` all of it. The integration tests compile this file too.
+//! `SLOTSCOPE_EXHAUSTIVE=1` all of it.
 
 use std::io::Write as _;
 use std::sync::Once;

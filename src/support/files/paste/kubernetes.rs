@@ -1,8 +1,8 @@
 //! Recognises the files that describe a deployment on Kubernetes. Slotscope reads none of them,
 //! because charts, operators and their scripts decide what the servers are started with.
 
-use crate::base::lookalike;
-use crate::base::{Bilingual, Error, error, text};
+use engine::base::lookalike;
+use engine::base::{Bilingual, Error, error, text};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KubernetesFile {

@@ -8,9 +8,9 @@ use super::kind::{INFO_SECTIONS, Kind, kind_of_line};
 use super::shell::{is_number, is_shell_noise, strip_prompt};
 use super::table::find_row;
 use super::{Line, plain};
-use crate::base::lookalike::ascii;
-use crate::params::any_directive;
-use crate::slot::SLOTS;
+use engine::base::lookalike::ascii;
+use engine::params::any_directive;
+use slot::SLOTS;
 
 /// What may stand between a value and a note in plain words.
 pub const PUNCTUATION: [char; 5] = [',', ';', '.', '!', '?'];

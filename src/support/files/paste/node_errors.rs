@@ -3,9 +3,9 @@
 use super::kind::is_id;
 use super::table::is_link_state;
 use super::{Kind, kind, wrong_kind};
-use crate::base::wording::first_few;
-use crate::base::{Error, error, text};
-use crate::redis_output::{MAX_TEXT_ERRORS, TextError, parse_nodes};
+use engine::base::wording::first_few;
+use engine::base::{Error, error, text};
+use engine::redis_output::{MAX_TEXT_ERRORS, TextError, parse_nodes};
 
 /// Returns the errors for a cleaned text in which no table of nodes was found.
 pub fn errors_without_nodes(name: &str, text: &str) -> Vec<Error> {

@@ -1,15 +1,20 @@
-//! The built-in scenarios. Their paths begin with `@`, as in `@/cluster/chapter-cluster.toml`.
+//! The texts of the built-in scenarios. Their paths begin with `@`, as in
+//! `@/cluster/chapter-cluster.toml`.
+//!
+//! It never knows what a text means. It is a crate of its own because a packaged crate contains
+//! only the files below its folder. Begin with [`find`].
+
+#![deny(unsafe_code)]
 
 use std::path::{Component, Path};
 
-use super::Scenario;
 use engine::base::{Localized, localized};
 
 macro_rules! files {
     ($($folder:literal: $($file:literal)*;)*) => {
         &[$($((
             concat!($folder, "/", $file),
-            include_str!(concat!("../../scenarios/", $folder, "/", $file)),
+            include_str!(concat!($folder, "/", $file)),
         ),)*)*]
     };
 }
@@ -147,10 +152,10 @@ const COMPARISONS: &[(&str, &str)] = files! {
 };
 
 /// The folder of the scenarios whose expectations say what a sound server does.
-pub(crate) const AIMED: &str = "aimed/";
+pub const AIMED: &str = "aimed/";
 
 /// The folders, with what their scenarios are about.
-pub(crate) const FOLDERS: [(&str, Localized); 12] = [
+pub const FOLDERS: [(&str, Localized); 12] = [
     ("cluster", localized("Failovers, partitions and restarts", "故障转移、网络分区和重启")),
     ("sentinel", localized("Failovers with sentinels", "由哨兵完成的故障转移")),
     ("replication", localized("A master and its replicas", "一个主节点和它的从节点")),
@@ -174,7 +179,7 @@ pub(crate) const FOLDERS: [(&str, Localized); 12] = [
     ("oracle", localized("Runs that were recorded on real servers", "在真实服务器上录制过的运行")),
 ];
 
-/// Returns the paths of the built-in scenarios in menus, for [`super::load`].
+/// Returns the paths of the built-in scenarios in menus.
 pub fn paths() -> impl Iterator<Item = String> {
     paths_of(FILES)
 }
@@ -189,7 +194,7 @@ fn paths_of(files: &'static [(&str, &str)]) -> impl Iterator<Item = String> {
 }
 
 /// Returns the shortest name of each scenario in a folder.
-pub(crate) fn names_in(folder: &str) -> Vec<String> {
+pub fn names_in(folder: &str) -> Vec<String> {
     let mut names = Vec::new();
     for path in all_paths() {
         let whole = inside(&path);
@@ -231,13 +236,13 @@ fn stem(path: &str) -> &str {
 }
 
 /// Returns the name of the built-in scenario of which `name` is a typo.
-pub(crate) fn mistyped(name: &str) -> Option<String> {
+pub fn mistyped(name: &str) -> Option<String> {
     let names = short_names(all_paths());
     engine::params::mistyped(stem(name), names.iter().map(String::as_str)).map(String::from)
 }
 
 /// Returns the names of these scenarios without their folders.
-pub(crate) fn short_names(paths: impl Iterator<Item = String>) -> Vec<String> {
+pub fn short_names(paths: impl Iterator<Item = String>) -> Vec<String> {
     paths.map(|path| stem(&path).to_string()).collect()
 }
 
@@ -246,35 +251,13 @@ pub fn count() -> usize {
     paths().filter(|path| path.starts_with("@/lessons/")).count()
 }
 
-/// Returns the built-in scenarios in menu order, each with a name that [`find`] accepts.
-pub fn scenarios() -> Vec<(String, Scenario)> {
-    scenarios_below("")
-}
-
-/// Returns the lessons in order, with their names.
-pub fn lessons() -> Vec<(String, Scenario)> {
-    let mut found = scenarios_below("lessons/");
-    for (name, _) in &mut found {
-        name.drain(.."lessons/".len());
-    }
-    found.sort_by_key(|(_, s)| s.lesson.as_ref().map_or(u32::MAX, |l| l.order));
-    found
-}
-
-/// Returns the scenarios in a folder.
-fn scenarios_below(folder: &str) -> Vec<(String, Scenario)> {
-    let all = paths().filter(|path| inside(path).starts_with(folder));
-    all.filter_map(|path| Some((inside(&path).to_string(), Scenario::load(Path::new(&path)).ok()?)))
-        .collect()
-}
-
 /// Strips `@/` and the extension from the path of a scenario.
 pub fn inside(path: &str) -> &str {
     path.trim_start_matches("@/").trim_end_matches(".toml")
 }
 
 /// Returns the text of a built-in file.
-pub(crate) fn text(path: &Path) -> Option<&'static str> {
+pub fn text(path: &Path) -> Option<&'static str> {
     let mut parts = Vec::new();
     for component in path.strip_prefix("@").ok()?.components() {
         let Component::Normal(part) = component else { return None };
@@ -287,7 +270,6 @@ pub(crate) fn text(path: &Path) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use engine::base::Lang;
 
     fn files_below(dir: &Path, inside: &str, found: &mut Vec<String>) {
         for entry in std::fs::read_dir(dir).expect("a folder") {
@@ -304,40 +286,13 @@ mod tests {
     #[test]
     fn the_program_contains_all_scenario_files() {
         let mut found = Vec::new();
-        files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios"), "", &mut found);
-        found.retain(|path| !path.ends_with(".sh"));
+        files_below(Path::new(env!("CARGO_MANIFEST_DIR")), "", &mut found);
+        found.retain(|path| path.contains('/') && !path.ends_with(".sh"));
         found.sort();
         let mut have: Vec<String> =
             FILES.iter().chain(COMPARISONS).map(|(path, _)| path.to_string()).collect();
         have.sort();
-        assert_eq!(have, found, "the lists of src/scenario/library.rs");
-    }
-
-    #[test]
-    fn all_built_in_scenarios_load() {
-        for path in all_paths() {
-            let scenario = super::super::load(Path::new(&path));
-            assert!(scenario.is_ok_and(|s| !s.title.is_empty()), "{path}");
-        }
-    }
-
-    #[test]
-    fn all_built_in_scenarios_have_a_title_in_each_language() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-        let mut files = Vec::new();
-        files_below(&folder, "", &mut files);
-        files.retain(|path| path.ends_with(".toml"));
-        assert!(files.len() > 100, "{}", files.len());
-        for path in files {
-            let s = super::super::load(&folder.join(&path)).unwrap_or_else(|e| panic!("{e}"));
-            let chinese = |lang| s.title_in(lang).chars().any(|c| c > '\u{2e80}');
-            assert!(
-                !chinese(Lang::En) && chinese(Lang::Zh),
-                "{path}: {} / {}",
-                s.title,
-                s.title_in(Lang::Zh)
-            );
-        }
+        assert_eq!(have, found, "the lists of scenarios/lib.rs");
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::PUNCTUATION;
-use crate::redis_output::{NodeFlags, NodeName};
+use engine::redis_output::{NodeFlags, NodeName};
 
 /// Length of a node id.
 const ID_LEN: usize = 40;

@@ -6,10 +6,12 @@ use super::kind::is_id;
 use super::node_errors::error_messages;
 use super::table::{IdAliases, Table, find_row, long_id, tables};
 use super::{Kind, LeftOut, are_line_numbers, clean, kind};
-use crate::base::lookalike;
-use crate::base::{Error, tr};
-use crate::redis_output::{NodesText, TextError, check_limits, is_check, parse_check, parse_nodes};
-use crate::resp::split_words;
+use engine::base::lookalike;
+use engine::base::{Error, tr};
+use engine::redis_output::{
+    NodesText, TextError, check_limits, is_check, parse_check, parse_nodes,
+};
+use engine::resp::split_words;
 
 /// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are
 /// several tables, the last one wins. Also returns a note about removed lines, ignored tables and

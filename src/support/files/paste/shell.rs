@@ -2,7 +2,7 @@
 //! warnings, durations.
 
 use super::{Line, table::find_row};
-use crate::base::lookalike;
+use engine::base::lookalike;
 
 /// Prefixes of messages that command-line tools print before or after a reply.
 const TOOL_MESSAGES: [&str; 7] = [

@@ -1,99 +1,16 @@
-//! Scenario files. Converts TOML to a valid plan, or reports all errors with positions and
-//! suggestions.
-//!
-//! [`load`] reads a scenario and its redis.conf files, and [`parse`] reads a text. `read` parses
-//! TOML into the types of `schema`, which declares all keys. `lower` converts these to a plan.
-//! [`write`](fn@write) does the reverse. Start with [`Scenario`], then `schema`.
-//!
-//! ```
-//! use slotscope::scenario::{parse, write};
-//! use slotscope::trace::Level;
-//! use std::path::Path;
-//!
-//! let text = r#"
-//! title = "A master dies"
-//! end = "5s"
-//! [cluster]
-//! masters = 3
-//! replicas-per-master = 1
-//! form = "nodes.conf"
-//! config = { cluster-node-timeout = 500 }
-//! [[step]]
-//! at = "1s"
-//! do.kill = "n1"
-//! [[step]]
-//! at = "5s"
-//! expect.failover = { of = "n1", by = "n4" }
-//! "#;
-//! let scenario =
-//!     parse("mine", text, Path::new("")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
-//! assert!(scenario.run(1, Level::Headline).ok());
-//! assert!(write(&scenario).expect("it can be written").contains("[[step]]"));
-//!
-//! let mistakes = parse("mine", &text.replace("masters", "master"), Path::new(""))
-//!     .expect_err("no such key");
-//! assert!(mistakes.to_string().contains("did you mean `masters`"));
-//! ```
-
-pub(crate) mod console;
-mod diagnostics;
-pub(crate) mod document;
-pub(crate) mod draft;
-pub(crate) mod faults;
-pub(crate) mod file;
-mod json_schema;
-pub(crate) mod lesson;
-pub(crate) mod library;
-mod loading;
-mod lookalikes;
-pub(crate) mod lower;
-pub(crate) mod mixed_cluster;
-pub(crate) mod mixes;
-pub(crate) mod named;
-pub(crate) mod read;
-pub(crate) mod real;
-pub(crate) mod save;
-pub(crate) mod schema;
-mod secrets;
-pub(crate) mod spread;
-mod syntax;
-pub(crate) mod table;
-pub(crate) mod typed;
-mod units;
-pub(crate) mod vary;
-pub(crate) mod versions;
-mod write;
+//! A valid scenario, and the two ways to get one.
 
 use std::path::Path;
 use std::sync::Arc;
 
-use self::file::{encoding_note, read_source, read_text};
+use crate::{Diagnostics, Lesson, Source, faults, read};
 use engine::base::{Dur, Lang, localized, tr};
 use engine::check::{self, Outcome, Script};
 use engine::trace::{Level, MODEL};
 use engine::world::plan::Plan;
 
-pub use diagnostics::{Diagnostics, Problem};
-pub(crate) use file::MAX_BYTES;
-pub use file::{Source, source};
-#[cfg(all(feature = "lab", feature = "terminal"))]
-pub(crate) use file::{built_in_named, path_in_command, source_of_text};
-pub(crate) use json_schema::json_schema;
-pub(crate) use lesson::Lesson;
-#[cfg(all(feature = "lab", feature = "terminal"))]
-pub(crate) use lookalikes::is_verbatim;
-pub(crate) use lower::EPOCH_US;
-pub(crate) use lower::{DEFAULT_PORT, MAX_NODES, MAX_SESSION_BYTES, watched_replica_notes};
-pub(crate) use named::{Named, named};
-pub(crate) use real::Directives;
-pub(crate) use secrets::{Secrets, is_stand_in};
-#[cfg(feature = "lab")]
-pub(crate) use write::have_same_plan;
-pub use write::write;
-pub(crate) use write::{action_step_text, command_line, signed, step_text};
-
 /// The sentinels' name for the master, unless the scenario sets it.
-const DEFAULT_MASTER_NAME: &str = "mymaster";
+pub(crate) const DEFAULT_MASTER_NAME: &str = "mymaster";
 
 /// A valid scenario.
 #[derive(Clone, Debug)]
@@ -156,7 +73,7 @@ impl Scenario {
     /// Returns what the player shows when it opens the scenario: the settings without effect, the
     /// warning, or else the directives without effect. The user did not write a lesson's
     /// directives, so it has no note.
-    pub(crate) fn opening_note(&self, lang: Lang) -> Option<String> {
+    pub fn opening_note(&self, lang: Lang) -> Option<String> {
         if let Some(dormant) = lang.scope(|| self.dormant_settings())
             && self.lesson.is_none()
         {
@@ -210,12 +127,12 @@ pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnos
 }
 
 /// Returns whether the text of a scenario has a key at its top level.
-pub(crate) fn has_key(text: &str, key: &str) -> bool {
+pub fn has_key(text: &str, key: &str) -> bool {
     tables_of(text).contains_key(key)
 }
 
 /// Returns whether the text of a scenario has steps other than a restart policy.
-pub(crate) fn has_steps(text: &str) -> bool {
+pub fn has_steps(text: &str) -> bool {
     let file = tables_of(text);
     let steps = file.get("step").and_then(toml::Value::as_array).map_or(0, Vec::len);
     steps > faults::restart_policy(&file).len()
@@ -228,15 +145,13 @@ fn tables_of(text: &str) -> toml::Table {
 
 #[cfg(test)]
 mod tests {
-    mod rule_by_rule;
-    mod upstream;
-
     use proptest::prelude::*;
 
     use super::*;
-    use crate::support::fuzz;
+    use crate::write;
     use engine::base::SimTime;
     use engine::world::World;
+    use sampling::fuzz;
 
     #[test]
     fn a_title_is_one_text_or_one_per_language() {

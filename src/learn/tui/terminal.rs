@@ -5,6 +5,8 @@ use std::time::Duration;
 use crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use terminal_colorsaurus::{QueryOptions, ThemeMode, theme_mode};
 
+use support::variable;
+
 /// How long a terminal has to tell its colours. A later answer would be read as keys.
 const LOCAL_PATIENCE: Duration = Duration::from_millis(200);
 const REMOTE_PATIENCE: Duration = Duration::from_secs(1);
@@ -20,19 +22,19 @@ pub fn enable_escapes() -> bool {
 /// Returns the value of `COLORTERM`. Windows consoles show all colours without setting it.
 pub fn colorterm() -> Option<String> {
     let default = (cfg!(windows) && enable_escapes()).then(|| "truecolor".into());
-    super::variable("COLORTERM").or(default)
+    variable("COLORTERM").or(default)
 }
 
 /// Returns whether the terminal has a light background, if it says so or `COLORFGBG` does.
 pub(crate) fn has_light_background() -> Option<bool> {
-    let is_remote = super::variable("SSH_CONNECTION").is_some();
+    let is_remote = variable("SSH_CONNECTION").is_some();
     let mut options = QueryOptions::default();
     options.timeout = if is_remote { REMOTE_PATIENCE } else { LOCAL_PATIENCE };
     if let Ok(mode) = theme_mode(options) {
         return Some(mode == ThemeMode::Light);
     }
     // The variable ends with the number of the background's colour. 7 and 15 are the whites.
-    let colour: u8 = super::variable("COLORFGBG")?.rsplit(';').next()?.parse().ok()?;
+    let colour: u8 = variable("COLORFGBG")?.rsplit(';').next()?.parse().ok()?;
     Some(matches!(colour, 7 | 15))
 }
 

@@ -1,0 +1,4 @@
+//! Tests that run whole scenarios.
+
+mod rule_by_rule;
+mod upstream;
