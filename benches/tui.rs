@@ -13,7 +13,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use engine::base::{Dur, Lang, SimTime};
+use engine::base::{Dur, SimTime};
 use learn::{LessonPlayer, Msg, Stage, update, view};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -157,7 +157,7 @@ fn is_at_dial(player: &LessonPlayer) -> bool {
 fn lesson(scenario: &Scenario) -> (Duration, Duration) {
     const MOST_NOTCHES: usize = 8;
     let theme = Theme::new(Depth::True);
-    let player = LessonPlayer::new(scenario, scenario.seed, Lang::En, theme);
+    let player = LessonPlayer::new(scenario, scenario.seed, theme);
     let mut player = player.expect("a lesson");
     player.update(Msg::resize(LESSON_SIZE));
     let mut longest_frame = Duration::ZERO;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::output;
-use engine::base::{Error, Lang, error, tr};
+use engine::base::{Error, error, tr};
 use engine::params::{did_you_mean, mistyped};
 use learn::{Keywords, search};
 use scenario::{CORE_SIGN, Scenario, with_section};
@@ -76,8 +76,7 @@ pub(super) fn list(files: &[impl AsRef<Path>]) -> Result<(), Error> {
         lessons.extend(scenario.lesson.map(|lesson| (scenario.name, lesson)));
     }
     let mut report = output::report();
-    let lang = Lang::current();
-    let heading = |order| scenario::section_of(order).get(lang);
+    let heading = |order| scenario::section_of(order).get();
     for section in lessons.chunk_by(|(_, a), (_, b)| heading(a.order) == heading(b.order)) {
         report.heading(heading(section[0].1.order));
         let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
@@ -85,13 +84,13 @@ pub(super) fn list(files: &[impl AsRef<Path>]) -> Result<(), Error> {
             let name = if report.is_verbose() { name.as_str() } else { "" };
             let star = if scenario::is_core(lesson.order) { CORE_SIGN } else { '·' };
             let number = format!("{:>2} {star}", lesson.order);
-            let title = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+            let title = with_section(lesson.title.get(), &lesson.chapter);
             table.row([number.into(), title.into(), Cell::new(Tone::Dim, name)]);
         }
         report.table(table);
     }
     report.blank();
-    report.text(scenario::core_legend(lang));
+    report.text(scenario::core_legend());
     let count = counted(lessons.len(), "lesson", "节课");
     let first = lessons.first().map_or(1, |(_, lesson)| lesson.order);
     let start = tr!(

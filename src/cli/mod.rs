@@ -10,13 +10,12 @@ use std::{ffi::OsString, process::ExitCode};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 
-use engine::base::{Error, Localized, localized, tr};
+use engine::base::{Error, Lang, Localized, localized, tr};
 use engine::trace::MODEL;
 use exit::Exit;
 use help::{CommandGroup, HelpLength};
 use learn::Palette;
-use options::{parse_lang, parse_palette, resolve_lang};
-use scenario::Lang;
+use options::{parse_lang, parse_palette};
 use support::Detail;
 
 mod causes;
@@ -198,7 +197,7 @@ fn run_command() -> ExitCode {
         return exit::finish(printed.map(|()| ExitCode::SUCCESS));
     }
     let Some((name, options)) = found.subcommand() else {
-        return play::open(global.lang, global.palette);
+        return play::open(global.palette);
     };
     unused::warn(name, options);
     let subcommand = listed_subcommands().find(|subcommand| subcommand.name == name);
@@ -240,7 +239,8 @@ fn with_conventions(command: clap::Command) -> clap::Command {
 fn parse_arguments() -> ArgMatches {
     let words = typed::normalize_arguments(&command(), std::env::args_os().collect());
     // Help and errors are written while the arguments are parsed, so the language comes first.
-    resolve_lang(typed::find_lang_option(&words)).make_current();
+    let chosen = typed::find_lang_option(&words);
+    chosen.unwrap_or_else(|| Lang::detect(support::locales())).make_current();
     let mut program = command();
     let parsed = program.try_get_matches_from_mut(&words);
     // Errors quote the arguments.

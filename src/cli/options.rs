@@ -41,11 +41,6 @@ pub(super) fn parse_lang(text: &str) -> Result<Lang, Error> {
     })
 }
 
-/// Returns the language given by `--lang`, falling back to the user's locale.
-pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
-    lang.unwrap_or_else(|| Lang::detect(support::locales()))
-}
-
 /// Parses the value of `--palette`.
 pub(super) fn parse_palette(text: &str) -> Result<Palette, Error> {
     Palette::of(text).ok_or_else(|| {

@@ -144,7 +144,7 @@ fn title_table(names: &[impl AsRef<str>]) -> Result<Table, Error> {
         // A file of the same name must not be read instead.
         let path = library::find(name).ok_or_else(|| unknown_scenario_error(name))?;
         let scenario = scenario::load(Path::new(&path))?;
-        table.row([Cell::new(Tone::Accent, name), scenario.title_in(Lang::current()).into()]);
+        table.row([Cell::new(Tone::Accent, name), scenario.localized_title().into()]);
     }
     Ok(table)
 }

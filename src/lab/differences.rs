@@ -27,7 +27,7 @@ impl<'a> Differences<'a> {
     /// Compares a saved provenance with the present one.
     pub fn then_and_now() -> Differences<'static> {
         let lang = Lang::current();
-        Differences::new(localized("then", "原先").get(lang), localized("now", "现在").get(lang))
+        Differences::new(localized("then", "原先").get(), localized("now", "现在").get())
     }
 
     fn add(&mut self, sentence: &str) {

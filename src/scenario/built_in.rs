@@ -40,12 +40,13 @@ mod tests {
         assert!(paths.len() > 100, "{}", paths.len());
         for path in paths {
             let s = Scenario::load(Path::new(&path)).unwrap_or_else(|e| panic!("{e}"));
-            let chinese = |lang| s.title_in(lang).chars().any(|c| c > '\u{2e80}');
+            let chinese =
+                |lang: Lang| lang.scope(|| s.localized_title()).chars().any(|c| c > '\u{2e80}');
             assert!(
                 !s.title.is_empty() && !chinese(Lang::En) && chinese(Lang::Zh),
                 "{path}: {} / {}",
                 s.title,
-                s.title_in(Lang::Zh)
+                Lang::Zh.scope(|| s.localized_title())
             );
         }
     }

@@ -109,8 +109,7 @@ pub use lesson::shown::SPEEDS;
 pub use lesson::staging::{Bug, Dial, Mistake, NotchRun, Variant};
 pub use lesson::text::{TextPart, code_parts, reading_time};
 pub use lesson::{
-    Answer, BUG, DIAL, Exercise, Lang, Lesson, Measure, NOTES, Picture, Prediction, Text,
-    with_section,
+    Answer, BUG, DIAL, Exercise, Lesson, Measure, NOTES, Picture, Prediction, Text, with_section,
 };
 pub use loaded::{Oracle, Question, Scenario, has_key, has_steps, load, parse};
 pub use lookalikes::is_verbatim;
@@ -160,7 +159,7 @@ pub mod shell {
 
 pub mod steps {
     pub use crate::console::steps::{
-        are_together, branch_name, change_times, changes, echo, line, short, short_in,
+        are_together, branch_name, change_times, changes, echo, line, localized_short, short,
         short_together, with_names,
     };
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::{Diagnostics, Lesson, Source, faults, read};
-use engine::base::{Dur, Lang, localized, tr};
+use engine::base::{Dur, localized, tr};
 use engine::check::{self, Outcome, Script};
 use engine::trace::{Level, MODEL};
 use engine::world::plan::Plan;
@@ -60,8 +60,8 @@ pub struct Oracle {
 
 impl Scenario {
     /// Returns the title in the given language, or the original title if there is no translation.
-    pub fn title_in(&self, lang: Lang) -> &str {
-        self.plan.text_in(&self.title, lang)
+    pub fn localized_title(&self) -> &str {
+        self.plan.localized_text(&self.title)
     }
 
     /// Returns the trace level needed to explain a run of this scenario. The decisions of sentinels
@@ -73,24 +73,23 @@ impl Scenario {
     /// Returns what the player shows when it opens the scenario: the settings without effect, the
     /// warning, or else the directives without effect. The user did not write a lesson's
     /// directives, so it has no note.
-    pub fn opening_note(&self, lang: Lang) -> Option<String> {
-        if let Some(dormant) = lang.scope(|| self.dormant_settings())
+    pub fn opening_note(&self) -> Option<String> {
+        if let Some(dormant) = self.dormant_settings()
             && self.lesson.is_none()
         {
             return Some(dormant);
         }
         let ignored = &self.ignored_directives;
         if ignored.is_empty() || self.lesson.is_some() {
-            return self.model_warning(lang);
+            return self.model_warning();
         }
-        self.model_warning(lang).or(Some(ignored.join(localized("; ", "；").get(lang))))
+        self.model_warning().or(Some(ignored.join(localized("; ", "；").get())))
     }
 
     /// Returns a warning if the run was saved with a different version of the simulation model.
-    pub(crate) fn model_warning(&self, lang: Lang) -> Option<String> {
+    pub(crate) fn model_warning(&self) -> Option<String> {
         let saved = self.model.filter(|&saved| saved != MODEL)?;
         Some(tr!(
-            lang,
             "Slotscope's model differs from when this run was saved (now {MODEL}, then {saved}), \
              so the same seed may give a different run",
             "Slotscope 的模型与保存这次运行时不同（现在是 {MODEL}，当时是 {saved}），\
@@ -149,7 +148,7 @@ mod tests {
 
     use super::*;
     use crate::write;
-    use engine::base::SimTime;
+    use engine::base::{Lang, SimTime};
     use engine::world::World;
     use sampling::fuzz;
 
@@ -166,8 +165,8 @@ say = { en = "yes", zh = "是" }
             parse("t", &format!("{title}\n{rest}"), Path::new(""))
         };
         let titles = |s: &Scenario| {
-            assert_eq!(s.plan.text_in("yes", Lang::Zh), "是");
-            Lang::ALL.map(|lang| s.title_in(lang).to_string())
+            assert_eq!(Lang::Zh.scope(|| s.plan.localized_text("yes")), "是");
+            Lang::ALL.map(|lang| lang.scope(|| s.localized_title()).to_string())
         };
         for (title, want) in [
             ("title = \"one\"", ["one", "one"]),

@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use super::diagnosis::{Diagnosis, ProblemKind};
 use super::directory::Directory;
 use crate::explain::prospect::ProspectSearch;
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use engine::world::World;
 use scenario::watched_replica_notes;
 
 /// Kills n1 in a copy of the world, and says why it is not replaced, if it is not.
 pub fn of_first_master(w: &World) -> Option<String> {
     let obstacle = ProspectSearch::of_first_master(w.clone())?.obstacle?;
-    let reason = obstacle.get(Lang::current());
+    let reason = obstacle.get();
     Some(tr!("n1 will not be replaced, because {reason}", "n1 不会被接替：{reason}"))
 }
 

@@ -1,12 +1,12 @@
 //! Explains why a deployment does not form.
 
 use super::prospect::ProspectSearch;
-use engine::base::{Address, Id, Lang, SimTime, tr};
+use engine::base::{Address, Id, SimTime, tr};
 use engine::redis::{Addr, repl::LinkState, server::Server, tools::cli::Admin};
 use engine::redis::{sentinel::HELLO_CHANNEL, users::DEFAULT};
 use engine::rerun::readiness::masters;
 use engine::service::Service;
-use engine::trace::text::{Topic, headline_in};
+use engine::trace::text::{Topic, localized_headline};
 use engine::trace::{Event, HostId, Names};
 use engine::world::{FORMATION_LIMIT, World, probe::ready::Shortfall};
 use support::counted;
@@ -128,7 +128,7 @@ fn unready_server(w: &World, host: HostId) -> Option<String> {
         let is_about_link = |e: &&Event| e.host == host && Topic::of(&e.fact) == Topic::Replication;
         let last = w.trace.events.iter().rfind(is_about_link);
         let of = w.names.host(master);
-        return Some(match last.map(|event| headline_in(&event.fact, &w.names, Lang::current())) {
+        return Some(match last.map(|event| localized_headline(&event.fact, &w.names)) {
             Some(last) => {
                 tr!("{name} is not in sync with {of}: {last}", "{name} 还没有与 {of} 同步：{last}")
             }

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::{ExplainedPhase, sentinel, steps};
 use crate::account::failovers::{Detection, FailoverRecord, Method, TracedRun};
-use engine::base::{Dur, Lang, SimTime, tr};
+use engine::base::{Dur, SimTime, tr};
 use engine::service::{Availability, MIN_OUTAGE, Reason, Refusal, Span};
 use engine::trace::phase::{Milestones, Phase, PhaseTime};
-use engine::trace::text::headline_in;
+use engine::trace::text::localized_headline;
 use engine::trace::{Fact, FactId};
 use engine::world::World;
 use support::counted;
@@ -287,6 +287,6 @@ fn describe_trigger(id: FactId, run: TracedRun<'_>) -> Option<String> {
     Some(match e.fact {
         Fact::Killed => tr!("{name} is killed", "{name} 的进程被杀掉"),
         Fact::LinkCut { .. } => tr!("a network partition begins", "网络分区开始"),
-        _ => format!("{name} {}", headline_in(&e.fact, run.names, Lang::current())),
+        _ => format!("{name} {}", localized_headline(&e.fact, run.names)),
     })
 }

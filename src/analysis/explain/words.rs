@@ -1,7 +1,7 @@
 //! Sentences that explain facts and mechanisms.
 
 use super::{Loser, LoserWhy, Mechanism};
-use engine::base::{Dur, Lang, localized, tr};
+use engine::base::{Dur, localized, tr};
 use engine::redis::rules::{Cluster, DelayMs, RankTie, Rules};
 use engine::trace::{Fact, HostId, Names, text::cannot_said};
 use support::abbreviated_names;
@@ -79,7 +79,7 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
         ),
         _ => return None,
     };
-    Some(text.get(Lang::current()))
+    Some(text.get())
 }
 
 /// Like [`why`], but accounts for the rules and node timeout (in ms) of the node that recorded the
@@ -258,13 +258,13 @@ impl Mechanism {
 impl Loser {
     /// Describes why the replica did not become the new master.
     pub fn text(&self, names: &impl Names) -> String {
-        let why = self.why.text(Lang::current());
+        let why = self.why.text();
         tr!("{} did not win: {why}", "{} 没有当选：{why}", names.host(self.host))
     }
 }
 
 impl LoserWhy {
-    pub fn text(&self, lang: Lang) -> String {
+    pub fn text(&self) -> String {
         let text = match self {
             LoserWhy::TooLate => localized(
                 "it was still waiting when another replica won",
@@ -272,7 +272,6 @@ impl LoserWhy {
             ),
             LoserWhy::TooFewVotes { granted, needed, denied } => {
                 return tr!(
-                    lang,
                     "it needed {needed} votes, got {granted}, and was refused {denied}",
                     "需要 {needed} 票，得到 {granted} 票，{denied} 票被拒绝"
                 );
@@ -286,7 +285,7 @@ impl LoserWhy {
                 localized("its election is still to come", "它的选举还没有开始")
             }
         };
-        text.get(lang).to_string()
+        text.get().to_string()
     }
 }
 

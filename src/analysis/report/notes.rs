@@ -1,7 +1,7 @@
 //! What reports say about the scenario itself: its title, its versions and its unused settings.
 
 use crate::explain::causes::describe_misses;
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use engine::world::World;
 use scenario::{Scenario, version_names};
 use support::{Report, counted, printable};
@@ -11,7 +11,7 @@ const MAX_NOTES: usize = 3;
 
 /// Returns the scenario's title with its versions and the seed.
 pub fn title(scenario: &Scenario, seed: u64) -> String {
-    let title = scenario.title_in(Lang::current());
+    let title = scenario.localized_title();
     tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
 }
 

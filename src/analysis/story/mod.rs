@@ -98,7 +98,7 @@ impl RunStory {
         let mut narration = Vec::new();
         for event in w.trace.events.iter().filter(|event| event.at >= self.formed) {
             let Fact::Say { text } = &event.fact else { continue };
-            let shown = w.plan.text_in(text, Lang::current());
+            let shown = w.plan.localized_text(text);
             if Lang::current() == Lang::Zh && shown.is_ascii() {
                 return;
             }

@@ -14,10 +14,10 @@ use super::output;
 use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
 use super::sweep::{SweepOption, SweptPair};
-use engine::base::{Error, error, text, tr};
+use engine::base::{Error, Lang, error, text, tr};
 use learn::{PageSession as Session, page};
 use scenario::effect::Servers;
-use scenario::{Directives, Lang, Scenario, Secrets, Source};
+use scenario::{Directives, Scenario, Secrets, Source};
 use support::{Report, Tone, counted, path_error, replace_file, set_mode, shell_quote};
 use verify::{
     Login, SCRIPT, conf_name, homes, left_out, own_ports, placed, script, starts_once, write_home,
@@ -101,9 +101,10 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     }
     let mut receipt = Receipt::new();
-    args.picture.draw(&scenario, None, seed, lang, &mut receipt)?;
+    lang.scope(|| args.picture.draw(&scenario, None, seed))?;
+    args.picture.add_to(&mut receipt);
     if let Some(path) = &args.html {
-        write_output(path, &web_page(&scenario, seed, lang)?)?;
+        write_output(path, &lang.scope(|| web_page(&scenario, seed))?)?;
         receipt.add_file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
         explain_missing_engine(source);
     }
@@ -139,7 +140,8 @@ fn export_sweep(args: &ExportArgs, sweep: &SweptPair) -> Result<(), Error> {
     }
     let seed = args.seed.unwrap_or(first.seed);
     let mut receipt = Receipt::new();
-    args.picture.draw(first, Some(sweep), seed, args.lang.unwrap_or_default(), &mut receipt)?;
+    args.lang.unwrap_or_default().scope(|| args.picture.draw(first, Some(sweep), seed))?;
+    args.picture.add_to(&mut receipt);
     receipt.show()
 }
 
@@ -204,7 +206,7 @@ fn write_site(
     seed: u64,
     report: &mut Report,
 ) -> Result<(), Error> {
-    let mut session = Session::new(scenario.clone(), Some(seed), Lang::En);
+    let mut session = Lang::En.scope(|| Session::new(scenario.clone(), Some(seed)));
     let files = page::site(&mut session)?.ok_or_else(missing_engine_error)?;
     for (name, text) in &files {
         replace_file(&dir.join(name), text.as_bytes())?;
@@ -218,9 +220,9 @@ fn write_site(
     Ok(())
 }
 
-fn web_page(scenario: &Scenario, seed: u64, lang: Lang) -> Result<String, Error> {
+fn web_page(scenario: &Scenario, seed: u64) -> Result<String, Error> {
     let can_run = runs_in_browser(&scenario.source);
-    let session = Session::new(scenario.clone(), Some(seed), lang);
+    let session = Session::new(scenario.clone(), Some(seed));
     let most = page::MAX_PAGE >> 20;
     page::page(session, can_run, page::MAX_PAGE)?.ok_or_else(|| {
         error!("the page would exceed {most} MiB", "网页会超过 {most} MiB")

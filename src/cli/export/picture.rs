@@ -14,7 +14,7 @@ use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys, se
 use crate::cli::sweep::SweptPair;
 use engine::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
 use learn::{Animation, Catalog, Depth, Library, Model, Offers, Palette, Recording, Theme, settle};
-use scenario::{Lang, MainFigure, Scenario, former_panels};
+use scenario::{MainFigure, Scenario, former_panels};
 use support::grouped;
 
 /// The number of names that the error about an unknown node lists.
@@ -22,7 +22,7 @@ const MAX_LISTED_NODES: usize = 12;
 const HEADING: Localized = localized("Pictures and recordings", "图片和录像");
 
 #[derive(Args, Debug)]
-#[command(next_help_heading = HEADING.get(Lang::current()))]
+#[command(next_help_heading = HEADING.get())]
 #[command(group(ArgGroup::new("moving").multiple(true).args(["cast", "animation"])))]
 pub(super) struct PictureArgs {
     #[arg(long, value_name = "OUT.svg", help = tr!(
@@ -116,14 +116,28 @@ impl PictureArgs {
             .file_or_stdout("--animation", FileKind::Svg, self.animation.as_deref())
     }
 
+    /// Lists the files that `draw` has written.
+    pub(super) fn add_to(&self, receipt: &mut Receipt) {
+        if let Some(out) = &self.animation {
+            receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
+        }
+        if let Some(out) = &self.svg {
+            receipt.add_file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
+        }
+        if let Some(out) = &self.cast {
+            receipt.add_file(
+                out,
+                &tr!("Watch it with `asciinema play`.", "可以用 `asciinema play` 观看。"),
+            );
+        }
+    }
+
     /// Writes the picture, the animation and the recording, if requested.
     pub(super) fn draw(
         &self,
         scenario: &Scenario,
         sweep: Option<&SweptPair>,
         seed: u64,
-        lang: Lang,
-        receipt: &mut Receipt,
     ) -> Result<(), Error> {
         if self.svg.is_none() && self.cast.is_none() && self.animation.is_none() {
             return Ok(());
@@ -138,7 +152,6 @@ impl PictureArgs {
             settled_player(scenario, sweep, |scenario| {
                 let source = &scenario.source;
                 let mut model = new_model(scenario, seed, theme, size).with_coach(source);
-                model.lang = lang;
                 model.source = Some(source.clone());
                 model.secrets = source.secrets.clone();
                 model
@@ -146,22 +159,16 @@ impl PictureArgs {
         };
         if let Some(out) = &self.animation {
             let mut model = new_player()?;
-            model.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
-            write_output(out, &lang.scope(|| self.animate(model))?)?;
-            receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
+            model.navigation.offers = Offers::new(&Library::new(theme, None).entries());
+            write_output(out, &self.animate(model)?)?;
         }
         let mut model = new_player()?;
         self.prepare(&mut model)?;
         if let Some(out) = &self.svg {
-            write_output(out, &lang.scope(|| learn::picture(&model)))?;
-            receipt.add_file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
+            write_output(out, &learn::picture(&model))?;
         }
         if let Some(out) = &self.cast {
             self.record(&mut model, out)?;
-            receipt.add_file(
-                out,
-                &tr!("Watch it with `asciinema play`.", "可以用 `asciinema play` 观看。"),
-            );
         }
         Ok(())
     }
@@ -269,13 +276,12 @@ impl PictureArgs {
                 "提高 --speed，或缩短录制时间"
             )));
         }
-        let lang = model.lang;
         if out == Path::new("-") {
-            return output::print(|out| lang.scope(|| learn::record(model, recording, out)));
+            return output::print(|out| learn::record(model, recording, out));
         }
         // Otherwise Ctrl-C would end the process, and leave the unfinished file behind.
         crate::cli::interrupt::stop_on_ctrl_c();
-        support::replace_with(out, |out| lang.scope(|| learn::record(model, recording, out)))
+        support::replace_with(out, |out| learn::record(model, recording, out))
     }
 
     /// Seeks the player to the requested time and sets up the requested view.
@@ -295,7 +301,7 @@ impl PictureArgs {
             let line = &*model.secrets.in_line(line);
             model.note = None;
             if let Err(why) = model.try_run_line(line) {
-                return Err(Error::new(format!("--do `{line}`: {}", why.to_string_in(model.lang))));
+                return Err(Error::new(format!("--do `{line}`: {why}")));
             }
             settle(model);
             if model.timeline().actions().is_empty()

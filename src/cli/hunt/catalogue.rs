@@ -1,6 +1,6 @@
 //! `slotscope hunt --checks`.
 
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use engine::check::invariant::{INVARIANTS, Kind};
 use support::{Column, Report, Table, Tone};
 use verify::FAULTS;
@@ -27,7 +27,7 @@ pub(super) fn describe(report: &mut Report) {
     ] {
         let mut table = Table::new(columns());
         for invariant in INVARIANTS.iter().filter(|i| i.kind == kind) {
-            table.row([kind.name(), invariant.name, invariant.meaning().get(Lang::current())]);
+            table.row([kind.name(), invariant.name, invariant.meaning().get()]);
         }
         report.heading(heading);
         report.table(table);

@@ -9,7 +9,7 @@ use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
 use engine::base::halt::unless_interrupted;
-use engine::base::{Error, Lang, tr};
+use engine::base::{Error, tr};
 use scenario::Scenario;
 use support::{Report, Tone, counted, shell_quote};
 use verify::{Both, Description, Difference, Duel, Origin, Which};
@@ -112,7 +112,7 @@ impl DuelSummary<'_> {
         let duel = self.duel;
         let cases = self.compared_text();
         if let [base] = bases {
-            let title = base.title_in(Lang::current());
+            let title = base.localized_title();
             report.aside(tr!("{title} ({cases})", "{title}（{cases}）"));
         } else if !duel.differences.is_empty() {
             report.aside(tr!("Compared {cases}.", "比较了 {cases}。"));
@@ -160,7 +160,7 @@ impl DuelSummary<'_> {
                 tr!("{frequency} Found with seed {seed}:", "{frequency}由种子 {seed} 发现：")
             }
             Origin::Aimed(name) => {
-                let title = scenario.title_in(Lang::current());
+                let title = scenario.localized_title();
                 tr!("{frequency} {title} ({name}):", "{frequency}{title}（{name}）：")
             }
         });

@@ -7,7 +7,7 @@ use std::path::Path;
 use super::HuntArgs;
 use super::reduced::Reduced;
 use engine::base::halt::unless_interrupted;
-use engine::base::{Lang, listed, tr};
+use engine::base::{listed, tr};
 use engine::check::Invariant;
 use engine::check::invariant::Kind;
 use engine::world::plan::Plan;
@@ -175,7 +175,7 @@ impl SearchSummary<'_> {
             _ => tr!("seeds {first} to {}", "种子 {first} 到 {}", first + (done - 1)),
         };
         let versions = version_names(&self.base.plan);
-        let title = self.base.title_in(Lang::current());
+        let title = self.base.localized_title();
         report.aside(tr!("{title} ({versions}, {seeds})", "{title}（{versions}，{seeds}）"));
         if self.search.options.orders {
             let orders = counted(self.results.orders, "order", "种顺序");

@@ -2,9 +2,9 @@
 
 use super::layout::format_date;
 use crate::cli::output;
-use engine::base::{Dur, Error, Lang, tr};
+use engine::base::{Dur, Error, tr};
 use engine::trace::Event;
-use engine::trace::text::{Topic, headline_in};
+use engine::trace::text::{Topic, localized_headline};
 use operate::{Ingested, time_of_day};
 use support::{Cell, Column, Report, Table, Tone};
 
@@ -33,7 +33,7 @@ fn event_table(events: &[&Event], all: &Ingested, zero: u64) -> Table {
         Table::new([Column::right(""), Column::right(""), Column::left(""), Column::left("")]);
     for event in events {
         let sign = if event.clock < zero { '-' } else { '+' };
-        let text = headline_in(&event.fact, &all.names, Lang::current());
+        let text = localized_headline(&event.fact, &all.names);
         table.row([
             Cell::from(time_of_day(event.clock)),
             Cell::new(Tone::Dim, format!("{sign}{}", Dur(event.clock.abs_diff(zero)).readable())),

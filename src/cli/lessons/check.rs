@@ -12,14 +12,10 @@ use support::{Column, Report, Table, Tone, counted, result_cell};
 /// The sizes in which `--check` looks at every screen.
 const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];
 
-pub(super) fn run(
-    args: &LessonsArgs,
-    lessons: &[LoadedLesson],
-    lang: Lang,
-) -> Result<ExitCode, Error> {
+pub(super) fn run(args: &LessonsArgs, lessons: &[LoadedLesson]) -> Result<ExitCode, Error> {
     let mut results = Vec::new();
     for loaded in lessons {
-        let mut checks = verify(&loaded.content, &loaded.lesson, lang);
+        let mut checks = verify(&loaded.content, &loaded.lesson);
         if args.strict {
             verify_completeness(&mut checks, &loaded.lesson);
         }
@@ -76,7 +72,7 @@ fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
         if checks.is_ok() && !report.is_verbose() {
             continue;
         }
-        let title = loaded.lesson.title.get(Lang::current());
+        let title = loaded.lesson.title.get();
         report.heading(tr!("{}: {title}", "{}：{title}", loaded.content.name));
         let mut table = Table::new([Column::left(""), Column::left("")]);
         for CheckLine { ok, text } in &checks.lines {

@@ -12,14 +12,13 @@ use clap::Args;
 use super::course;
 use super::destinations::{Destinations, FileKind};
 use super::exit::finish;
-use super::options::resolve_lang;
 use super::output;
 use super::receipt::{Receipt, write_output};
 use super::screenshot::parse_size;
-use engine::base::{Error, error, text, tr};
+use engine::base::{Error, Lang, error, text, tr};
 use learn::walk::{self, Tour};
 use learn::{Depth, Palette, Theme, svg};
-use scenario::{Answer, Lang, Lesson, NOTES, Prediction, Scenario, with_section};
+use scenario::{Answer, Lesson, NOTES, Prediction, Scenario, with_section};
 use support::{Cell, Column, Report, Table, Tone};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
@@ -114,7 +113,6 @@ impl LoadedLesson {
 }
 
 fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
-    let lang = resolve_lang(args.lang);
     let size = parse_size(&args.size)?;
     check_options(args, size)?;
     if let Some(file) = &args.replay {
@@ -127,9 +125,9 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
     }
     let lessons = files.into_iter().map(LoadedLesson::load).collect::<Result<Vec<_>, _>>()?;
     if args.check {
-        return check::run(args, &lessons, lang);
+        return check::run(args, &lessons);
     }
-    print_lessons(args, &lessons, lang, size)?;
+    print_lessons(args, &lessons, size)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -154,17 +152,17 @@ fn check_options(args: &LessonsArgs, (width, height): (u16, u16)) -> Result<(), 
 fn print_lessons(
     args: &LessonsArgs,
     lessons: &[LoadedLesson],
-    lang: Lang,
     size: (u16, u16),
 ) -> Result<(), Error> {
     let mut report = output::report();
     for loaded in lessons {
         if args.screens {
-            output::print(|out| print_screens(out, loaded.tour(&[lang], &[size])))?;
+            output::print(|out| print_screens(out, loaded.tour(&[Lang::current()], &[size])))?;
         } else if let Some(out) = &args.svg {
             Destinations::default().file_or_stdout("--svg", FileKind::Svg, Some(out)).check()?;
             let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
-            let svg = picture(Tour { theme, ..loaded.tour(&[lang], &[size]) }, args.screen)?;
+            let svg =
+                picture(Tour { theme, ..loaded.tour(&[Lang::current()], &[size]) }, args.screen)?;
             write_output(out, &svg)?;
             let mut receipt = Receipt::new();
             receipt.add_file(
@@ -184,31 +182,30 @@ fn print_lessons(
 }
 
 fn title(lesson: &Lesson) -> String {
-    with_section(lesson.title.get(Lang::current()), &lesson.chapter, Lang::current())
+    with_section(lesson.title.get(), &lesson.chapter)
 }
 
 /// Adds the text of a lesson, without its answers.
 fn describe(report: &mut Report, loaded: &LoadedLesson) {
-    let lang = Lang::current();
     let lesson = &loaded.lesson;
     report.blank();
     report.answer(Tone::Strong, format!("{} {}", lesson.order, title(lesson)));
-    report.text(lesson.goal.get(lang));
+    report.text(lesson.goal.get());
     report.blank();
     report.table(story_table(lesson, loaded.content.seed));
     report.heading(tr!("Exercise", "练习"));
-    report.text(lesson.exercise.task.get(lang));
+    report.text(lesson.exercise.task.get());
     report.heading(tr!("Summary", "小结"));
-    report.text(lesson.summary.get(lang));
+    report.text(lesson.summary.get());
     report.blank();
     for command in &lesson.commands {
         report.command(&command.en);
     }
     if !lesson.notes.is_empty() {
-        report.heading(NOTES.get(lang));
+        report.heading(NOTES.get());
     }
     for note in &lesson.notes {
-        report.item(note.text.get(lang));
+        report.item(note.text.get());
     }
     report.blank();
     report.aside(tr!("Play this lesson:", "开始这一课："));
@@ -219,7 +216,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
 fn story_table(lesson: &Lesson, seed: u64) -> Table {
     let mut rows = Vec::new();
     for say in &lesson.says {
-        rows.push((say.at, vec![Cell::from(say.text.get(Lang::current()))]));
+        rows.push((say.at, vec![Cell::from(say.text.get())]));
     }
     for prediction in &lesson.predictions {
         rows.push((prediction.at, question_cells(prediction, seed)));
@@ -237,12 +234,11 @@ fn story_table(lesson: &Lesson, seed: u64) -> Table {
 
 /// Returns the lines of a question and of its choices.
 fn question_cells(prediction: &Prediction, seed: u64) -> Vec<Cell> {
-    let lang = Lang::current();
-    let mut lines = vec![Cell::new(Tone::Strong, prediction.question.get(lang))];
+    let mut lines = vec![Cell::new(Tone::Strong, prediction.question.get())];
     match &prediction.answer {
         Answer::Choice(choices) => {
             for (i, choice) in prediction.order(seed).into_iter().enumerate() {
-                lines.push(format!("  {}) {}", i + 1, choices[choice].text.get(lang)).into());
+                lines.push(format!("  {}) {}", i + 1, choices[choice].text.get()).into());
             }
         }
         Answer::Number { near: 0, .. } => {}

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use super::LoadedLesson;
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use engine::base::{Dur, Error, Lang, error, text, tr};
+use engine::base::{Dur, Error, error, text, tr};
 use engine::trace::MODEL;
 use engine::world::plan::{Plan, Step};
 use learn::{ExamReport, goal_line};
@@ -93,11 +93,10 @@ fn describe(
     answer: &[Step],
     results: &[GoalResult],
 ) -> Report {
-    let lang = Lang::current();
     let is_solved = all_met(results);
     let mut report = output::report();
     let tone = if is_solved { Tone::Good } else { Tone::Bad };
-    report.answer(tone, handed_in.headline(is_solved, lang));
+    report.answer(tone, handed_in.headline(is_solved));
     if handed_in.solved != is_solved {
         report.text(tr!("The file says the opposite.", "文件里写的结论与此相反。"));
     }
@@ -113,10 +112,10 @@ fn describe(
     let mut checks = Table::new([Column::left(""), Column::left("")]);
     let repaired = repaired_faults(results);
     for (i, fault) in assignment.faults.iter().enumerate() {
-        checks.row([result_cell(repaired.contains(&i)), fault.cause.get(lang).into()]);
+        checks.row([result_cell(repaired.contains(&i)), fault.cause.get().into()]);
     }
     for met in results {
-        checks.row([result_cell(met.ok), goal_line(met, None, lang).into()]);
+        checks.row([result_cell(met.ok), goal_line(met, None).into()]);
     }
     report.table(checks);
 
@@ -130,6 +129,6 @@ fn describe(
         report.table(commands);
     }
     report.heading(tr!("Stated in the file, and not checked", "文件自述，未经核对"));
-    report.text(handed_in.circumstances(lang));
+    report.text(handed_in.circumstances());
     report
 }

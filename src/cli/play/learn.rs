@@ -6,7 +6,6 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::{PlayerOptions, is_terminal, library, play, run_session, theme};
-use crate::cli::options::resolve_lang;
 use crate::cli::{course, exit::finish};
 use engine::base::{Error, tr};
 use learn::HOME_SCENARIO;
@@ -54,7 +53,7 @@ fn learn(LearnArgs { lesson, player }: &LearnArgs) -> Result<(), Error> {
     } else if player.browser {
         play(player, Path::new(HOME_SCENARIO), Some(&query))
     } else if is_terminal() {
-        let mut library = library(resolve_lang(player.lang), theme(player.palette)?);
+        let mut library = library(theme(player.palette)?);
         library.chosen_seed = player.seed;
         run_session(library.list(&query), library)
     } else {

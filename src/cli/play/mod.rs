@@ -12,7 +12,7 @@ use clap::Args;
 
 use super::destinations::{Destinations, FileKind};
 use super::exit::finish;
-use super::options::{parse_palette, resolve_lang};
+use super::options::parse_palette;
 use super::output;
 use super::overrides::Overrides;
 use super::receipt::write_output;
@@ -21,9 +21,9 @@ use super::sweep::{SweepOption, SweptPair};
 use ::learn::{
     AnyScreen, Depth, HOME_SCENARIO, Library, Live, Palette, Session, Theme, progress, settle,
 };
-use engine::base::{Error, error, text, tr};
+use engine::base::{Error, Lang, error, text, tr};
 use operate::send_with_password;
-use scenario::{Directives, Lang, Scenario};
+use scenario::{Directives, Scenario};
 use support::{Cell, Column, Report, Table, Tone};
 
 #[derive(Args, Debug)]
@@ -104,21 +104,20 @@ pub fn run(args: &PlayArgs) -> ExitCode {
 
 /// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints
 /// getting-started hints instead.
-pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
-    let lang = resolve_lang(lang);
+pub fn open(palette: Option<Palette>) -> ExitCode {
     let opened = theme(palette).and_then(|theme| {
         if !is_terminal() {
             return output::show(&introduction());
         }
-        let library = library(lang, theme);
+        let library = library(theme);
         run_session(library.home()?, library)
     });
     finish(opened.map(|()| ExitCode::SUCCESS))
 }
 
 /// Returns the library of built-in scenarios, along with the user's lesson progress.
-fn library(lang: Lang, theme: Theme) -> Library {
-    let mut library = Library::new(lang, theme, progress::users_path());
+fn library(theme: Theme) -> Library {
+    let mut library = Library::new(theme, progress::users_path());
     library.is_still = std::env::var_os("SLOTSCOPE_NO_MOTION").is_some_and(|it| !it.is_empty());
     library.fresh_seed = Some(fresh_seed);
     library
@@ -190,13 +189,13 @@ fn play(args: &PlayerOptions, file: &Path, query: Option<&str>) -> Result<(), Er
     }
     if args.browser {
         // Many people keep their terminals in English, and their browsers in their own language.
-        let lang = args.lang.or(Some(resolve_lang(None)).filter(|lang| *lang != Lang::En));
+        let lang = args.lang.or(Some(Lang::current()).filter(|lang| *lang != Lang::En));
         return browser::serve(file, scenario.source, sweep, args, lang, query);
     }
     if !is_terminal() {
         return Err(no_terminal(&scenario));
     }
-    let mut library = library(resolve_lang(args.lang), theme(args.palette)?);
+    let mut library = library(theme(args.palette)?);
     library.chosen_seed = args.seed;
     let seed = args.seed.unwrap_or_else(|| library.seed_for(&scenario));
     let screen = match sweep {
@@ -207,7 +206,7 @@ fn play(args: &PlayerOptions, file: &Path, query: Option<&str>) -> Result<(), Er
 }
 
 fn no_terminal(scenario: &Scenario) -> Error {
-    let title = scenario.title_in(Lang::current());
+    let title = scenario.localized_title();
     let command = if scenario.lesson.is_some() { "lessons" } else { "run" };
     error!("playing \"{title}\" needs a terminal", "播放“{title}”需要终端").with_help(text!(
         "add `--browser`, or let `slotscope {command}` print it",
@@ -226,7 +225,6 @@ fn watch(args: &PlayerOptions, port: u16) -> Result<(), Error> {
             ),
         ));
     }
-    let lang = resolve_lang(args.lang);
     let theme = theme(args.palette)?;
     let dir = tempfile::tempdir()
         .map_err(|e| error!("cannot create a temporary folder: {e}", "无法创建临时目录：{e}"))?;
@@ -240,11 +238,9 @@ fn watch(args: &PlayerOptions, port: u16) -> Result<(), Error> {
         for saved in [file.with_extension("session"), file] {
             let _ = std::fs::remove_file(saved);
         }
-        let mut model = new_model(&scenario, scenario.seed, theme, ::learn::SMALLEST);
-        model.lang = lang;
-        Ok(model)
+        Ok(new_model(&scenario, scenario.seed, theme, ::learn::SMALLEST))
     };
-    run_session(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(lang, theme))
+    run_session(AnyScreen::Live(Box::new(Live::new(Box::new(fetch))?)), library(theme))
 }
 
 fn make_picture(
@@ -255,10 +251,10 @@ fn make_picture(
 ) -> Result<String, Error> {
     let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
     let size = parse_size(&args.size)?;
+    let _language = args.lang.unwrap_or_default().enter();
     let mut model = settled_player(scenario, sweep, |scenario| {
         let mut model = new_model(scenario, seed, theme, size);
         model.secrets = scenario.source.secrets.clone();
-        model.lang = args.lang.unwrap_or_default();
         model
     })?;
     if let Some(at) = &args.at {
@@ -267,7 +263,7 @@ fn make_picture(
         settle(&mut model);
     }
     press_keys(&mut model, &args.keys)?;
-    Ok(model.lang.scope(|| ::learn::picture(&model)))
+    Ok(::learn::picture(&model))
 }
 
 fn is_terminal() -> bool {

@@ -28,7 +28,8 @@ pub(super) fn run(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let is_verbose = output::report().is_verbose();
-    let agreement = survey(&args.request(), &subjects, programs, lang, is_verbose, &job)?;
+    let agreement =
+        lang.scope(|| survey(&args.request(), &subjects, programs, is_verbose, &job))?;
     job.bar.finish_and_clear();
     if job.is_stopped() {
         let done = format_progress(agreement.scenarios.len() as u64, subjects.len() as u64);

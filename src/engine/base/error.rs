@@ -6,7 +6,7 @@
 use std::fmt::{self, Display};
 use std::{io, sync::Arc};
 
-use super::{Bilingual, Lang, text};
+use super::{Bilingual, text};
 
 /// Like `tr!`, but makes an [`Error`] in the user's input.
 #[macro_export]
@@ -111,11 +111,6 @@ impl Error {
         errors.into_iter().reduce(Error::and_below).unwrap_or_else(|| Error::new(""))
     }
 
-    /// Like `to_string`, for a screen that has a language of its own.
-    pub fn to_string_in(&self, lang: Lang) -> String {
-        lang.scope(|| self.to_string())
-    }
-
     pub fn kind(&self) -> ErrorKind {
         match &self.source {
             Some(source) => ErrorKind::System(source.kind()),
@@ -218,6 +213,7 @@ impl From<Bilingual> for Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::Lang;
 
     #[test]
     fn the_language_is_chosen_when_an_error_is_printed() {

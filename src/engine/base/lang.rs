@@ -3,6 +3,9 @@
 //! Every sentence with values in it is written with `tr!`, so the compiler checks its placeholders.
 //! `text!` takes the same arguments and keeps both languages, for errors and whatever else is
 //! printed later. A fixed text, such as a label in a table of constants, is a [`Localized`].
+//!
+//! All of them take the language from their thread, and no function has it as a parameter. It is
+//! set where a command, a request of the page or a thread begins.
 
 use std::fmt::{self, Display};
 
@@ -23,8 +26,7 @@ mod current {
     }
 }
 
-/// Like `format!`, with an English and a Chinese text. [`Lang::current`] selects one, unless a
-/// language is given first, as screens do. That language holds for the arguments too.
+/// Like `format!`, with an English and a Chinese text. [`Lang::current`] selects one.
 #[macro_export]
 macro_rules! tr {
     ($en:literal, $zh:literal $(, $($argument:tt)*)?) => {
@@ -35,10 +37,6 @@ macro_rules! tr {
             }
         }
     };
-    ($lang:expr, $en:literal, $zh:literal $(, $($argument:tt)*)?) => {{
-        let _scope = $crate::base::Lang::enter($lang);
-        $crate::base::tr!($en, $zh $(, $($argument)*)?)
-    }};
 }
 pub use tr;
 
@@ -64,8 +62,8 @@ impl Bilingual {
         Bilingual { en: Lang::En.scope(&write), zh: Lang::Zh.scope(&write) }
     }
 
-    pub fn get(&self, lang: Lang) -> &str {
-        match lang {
+    pub fn get(&self) -> &str {
+        match Lang::current() {
             Lang::En => &self.en,
             Lang::Zh => &self.zh,
         }
@@ -74,7 +72,7 @@ impl Bilingual {
 
 impl Display for Bilingual {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.get(Lang::current()))
+        f.pad(self.get())
     }
 }
 
@@ -167,9 +165,9 @@ pub const fn localized(en: &'static str, zh: &'static str) -> Localized {
 }
 
 impl Localized {
-    /// Returns the string in this language, or in English if there is no translation.
-    pub fn get(&self, lang: Lang) -> &'static str {
-        match lang {
+    /// Returns the string in the current language, or in English if there is no translation.
+    pub fn get(&self) -> &'static str {
+        match Lang::current() {
             Lang::Zh if !self.zh.is_empty() => self.zh,
             _ => self.en,
         }
@@ -179,7 +177,7 @@ impl Localized {
 /// Writes the string in the current language.
 impl Display for Localized {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.get(Lang::current()))
+        f.pad(self.get())
     }
 }
 
@@ -245,7 +243,8 @@ mod tests {
 
     #[test]
     fn chinese_has_spaces_only_around_latin_words() {
-        let handover = |lang, a: &str, b: &str| tr!(lang, "{a} to {b}", "把 {a} 交给 {b} 了");
+        let handover =
+            |lang: Lang, a: &str, b: &str| lang.scope(|| tr!("{a} to {b}", "把 {a} 交给 {b} 了"));
         assert_eq!(handover(Lang::Zh, "n1", "n2"), "把 n1 交给 n2 了");
         assert_eq!(handover(Lang::Zh, "哨兵 s1", "所有节点"), "把哨兵 s1 交给所有节点了");
         assert_eq!(handover(Lang::En, "甲", "乙"), "甲 to 乙");
@@ -255,14 +254,15 @@ mod tests {
     fn chinese_columns_keep_their_spaces() {
         let a = "甲";
         let b = "乙";
-        assert_eq!(tr!(Lang::Zh, "{a}  {b}", "{a}  {b}"), "甲  乙");
-        assert_eq!(tr!(Lang::Zh, "{a:<2}{b}", "{a:<2}{b}"), "甲 乙");
+        let _language = Lang::Zh.enter();
+        assert_eq!(tr!("{a}  {b}", "{a}  {b}"), "甲  乙");
+        assert_eq!(tr!("{a:<2}{b}", "{a:<2}{b}"), "甲 乙");
     }
 
     #[test]
-    fn a_given_language_holds_for_the_arguments_and_no_longer() {
+    fn a_language_holds_within_its_scope_and_no_longer() {
         let master = localized("the master", "主节点");
-        assert_eq!(tr!(Lang::Zh, "{master} is down", "{master} 已宕机"), "主节点已宕机");
+        assert_eq!(Lang::Zh.scope(|| tr!("{master} is down", "{master} 已宕机")), "主节点已宕机");
         assert_eq!(Lang::current(), Lang::En);
     }
 

@@ -1,6 +1,7 @@
 //! The wording that messages share: numbers, plurals, and the errors of all parsers.
 
-use super::{Bilingual, Error, Lang, text, tr};
+use super::{Bilingual, Error, text, tr};
+use crate::base::Lang;
 
 /// Writes a number with a comma between thousands: `16,384`.
 pub fn grouped(number: impl TryInto<u64>) -> String {

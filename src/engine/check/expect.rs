@@ -67,18 +67,18 @@ impl Count {
         }
     }
 
-    fn describe(self, lang: Lang) -> String {
+    fn describe(self) -> String {
         match self {
             Count::Exactly(n) => n.to_string(),
-            Count::AtLeast(n) => tr!(lang, "at least {n}", "至少 {n}"),
-            Count::AtMost(n) => tr!(lang, "at most {n}", "最多 {n}"),
+            Count::AtLeast(n) => tr!("at least {n}", "至少 {n}"),
+            Count::AtMost(n) => tr!("at most {n}", "最多 {n}"),
         }
     }
 }
 
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.describe(Lang::En))
+        f.write_str(&Lang::En.scope(|| self.describe()))
     }
 }
 
@@ -134,15 +134,15 @@ impl WriteCount {
     }
 
     /// Returns a phrase such as "at least 1,000 lost writes".
-    fn quantity(self, count: Count, lang: Lang) -> String {
+    fn quantity(self, count: Count) -> String {
         let (Count::Exactly(n) | Count::AtLeast(n) | Count::AtMost(n)) = count;
         let number = grouped(n);
         let noun = self.noun(n);
         match count {
-            Count::Exactly(0) | Count::AtMost(0) => tr!(lang, "no {noun}", "0 次{noun}"),
-            Count::Exactly(_) => tr!(lang, "{number} {noun}", "{number} 次{noun}"),
-            Count::AtLeast(_) => tr!(lang, "at least {number} {noun}", "至少 {number} 次{noun}"),
-            Count::AtMost(_) => tr!(lang, "at most {number} {noun}", "最多 {number} 次{noun}"),
+            Count::Exactly(0) | Count::AtMost(0) => tr!("no {noun}", "0 次{noun}"),
+            Count::Exactly(_) => tr!("{number} {noun}", "{number} 次{noun}"),
+            Count::AtLeast(_) => tr!("at least {number} {noun}", "至少 {number} 次{noun}"),
+            Count::AtMost(_) => tr!("at most {number} {noun}", "最多 {number} 次{noun}"),
         }
     }
 }
@@ -160,21 +160,21 @@ pub enum Role {
 impl Role {
     /// Describes the role as a phrase that completes "it is ...". The Chinese phrase includes the
     /// verb.
-    pub(super) fn text(&self, lang: Lang) -> String {
+    pub(super) fn text(&self) -> String {
         match self {
-            Role::Master => tr!(lang, "a master", "是主节点"),
-            Role::Replica => tr!(lang, "a replica", "是从节点"),
+            Role::Master => tr!("a master", "是主节点"),
+            Role::Replica => tr!("a replica", "是从节点"),
             Role::ReplicaOf(master) => {
-                tr!(lang, "a replica of {master}", "是 {master} 的从节点")
+                tr!("a replica of {master}", "是 {master} 的从节点")
             }
-            Role::Down => tr!(lang, "down", "没有运行"),
+            Role::Down => tr!("down", "没有运行"),
         }
     }
 }
 
 impl fmt::Display for Role {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text(Lang::En))
+        f.write_str(&Lang::En.scope(|| self.text()))
     }
 }
 
@@ -265,35 +265,35 @@ pub(super) fn refusal_name(why: CantFailover) -> &'static str {
 
 impl Expect {
     /// Describes the expectation for people, as a clause.
-    pub fn text(&self, lang: Lang) -> String {
-        self.describe(Wording::People(lang))
+    pub fn text(&self) -> String {
+        self.describe(Wording::People)
     }
 
     pub(super) fn describe(&self, wording: Wording) -> String {
-        let lang = wording.lang();
-        let every = localized("every running node", "每个运行中的节点").get(lang);
+        let _language = wording.lang().enter();
+        let every = localized("every running node", "每个运行中的节点").get();
         let who = |node: &Option<String>| node.as_deref().unwrap_or(every).to_string();
         match self {
             Expect::ClusterState { node, ok } => {
                 let node = who(node);
                 let state = if *ok { "ok" } else { "fail" };
-                tr!(lang, "{node} says cluster_state:{state}", "{node} 报告 cluster_state:{state}")
+                tr!("{node} says cluster_state:{state}", "{node} 报告 cluster_state:{state}")
             }
             Expect::Role { node, role } => {
-                let role = role.text(lang);
-                tr!(lang, "{node} is {role}", "{node} {role}")
+                let role = role.text();
+                tr!("{node} is {role}", "{node} {role}")
             }
             Expect::Slots { node, want: SlotsWanted::Count(n) } => {
-                let count = n.describe(lang);
-                tr!(lang, "{node} owns {count} slots", "{node} 负责 {count} 个槽")
+                let count = n.describe();
+                tr!("{node} owns {count} slots", "{node} 负责 {count} 个槽")
             }
             Expect::Slots { node, want: SlotsWanted::These(slots) } => {
-                tr!(lang, "{node} owns the slots {slots}", "{node} 负责槽 {slots}")
+                tr!("{node} owns the slots {slots}", "{node} 负责槽 {slots}")
             }
             Expect::Epoch { node, want } => {
                 let node = who(node);
-                let epoch = want.describe(lang);
-                tr!(lang, "currentEpoch of {node} is {epoch}", "{node} 的 currentEpoch 是 {epoch}")
+                let epoch = want.describe();
+                tr!("currentEpoch of {node} is {epoch}", "{node} 的 currentEpoch 是 {epoch}")
             }
             Expect::Failover { of, by, within } => describe_failover(of, by, *within, wording),
             Expect::NoFailover { of: Some(of) } => {
@@ -305,7 +305,7 @@ impl Expect {
                 )
             }
             Expect::NoFailover { of: None } => {
-                tr!(lang, "no failover happens", "不发生故障转移")
+                tr!("no failover happens", "不发生故障转移")
             }
             Expect::Refused { node, why } => {
                 let why = refusal_name(*why);
@@ -317,38 +317,38 @@ impl Expect {
                 )
             }
             Expect::Migrated { node, to: Some(to) } => {
-                tr!(lang, "{node} migrates to {to}", "{node} 迁移到 {to}")
+                tr!("{node} migrates to {to}", "{node} 迁移到 {to}")
             }
             Expect::Migrated { node, to: None } => {
-                tr!(lang, "{node} migrates to another master", "{node} 迁移到另一个主节点")
+                tr!("{node} migrates to another master", "{node} 迁移到另一个主节点")
             }
             Expect::Knows { who: observer, node, knows: true } => {
                 let observer = who(observer);
-                tr!(lang, "{observer} knows {node}", "{observer} 认识 {node}")
+                tr!("{observer} knows {node}", "{observer} 认识 {node}")
             }
             Expect::Knows { who: Some(observer), node, knows: false } => {
-                tr!(lang, "{observer} does not know {node}", "{observer} 不认识 {node}")
+                tr!("{observer} does not know {node}", "{observer} 不认识 {node}")
             }
             Expect::Knows { who: None, node, knows: false } => {
-                tr!(lang, "no running node knows {node}", "没有运行中的节点认识 {node}")
+                tr!("no running node knows {node}", "没有运行中的节点认识 {node}")
             }
             Expect::Writes(want) if wording == Wording::Stored => want.stored_text(),
-            Expect::Writes(want) => want.clause(lang),
+            Expect::Writes(want) => want.clause(),
             Expect::Link { node, up: true } => {
-                tr!(lang, "{node} is in sync with its master", "{node} 已与主节点同步")
+                tr!("{node} is in sync with its master", "{node} 已与主节点同步")
             }
             Expect::Link { node, up: false } => {
-                tr!(lang, "{node} is not in sync with its master", "{node} 没有与主节点同步")
+                tr!("{node} is not in sync with its master", "{node} 没有与主节点同步")
             }
             Expect::Key { node, key, value: Some(value) } => {
-                tr!(lang, "{key} on {node} is {value}", "{node} 上的 {key} 是 {value}")
+                tr!("{key} on {node} is {value}", "{node} 上的 {key} 是 {value}")
             }
             Expect::Key { node, key, value: None } => {
-                tr!(lang, "{node} has no {key}", "{node} 没有 {key}")
+                tr!("{node} has no {key}", "{node} 没有 {key}")
             }
             Expect::Health { node, overall } => {
                 let node = who(node);
-                let health = overall.text().get(lang);
+                let health = overall.text().get();
                 worded!(
                     wording,
                     "the cluster is {health} in the eyes of {node}",
@@ -356,25 +356,24 @@ impl Expect {
                     "{node} 认为集群{health}"
                 )
             }
-            Expect::RedisCli { exit, prints } => describe_redis_cli(*exit, prints.as_deref(), lang),
+            Expect::RedisCli { exit, prints } => describe_redis_cli(*exit, prints.as_deref()),
             Expect::Reply { node, want } => {
                 let reply = match want {
                     ReplyWanted::Is(t) => t.clone(),
                     ReplyWanted::StartsWith(t) => format!("{t}..."),
                     ReplyWanted::Contains(t) => format!("...{t}..."),
                 };
-                tr!(lang, "{node} replied {reply}", "{node} 返回 {reply}")
+                tr!("{node} replied {reply}", "{node} 返回 {reply}")
             }
             Expect::Happened { what, times, since } => {
                 describe_happened(what, *times, *since, wording)
             }
             Expect::Order(patterns) => {
                 let events = patterns.iter().map(|pattern| describe_event(pattern, wording));
-                let then = |first, next| tr!(lang, "{first}, then {next}", "{first}，然后 {next}");
+                let then = |first, next| tr!("{first}, then {next}", "{first}，然后 {next}");
                 events.reduce(then).unwrap_or_default()
             }
             Expect::Agreement => tr!(
-                lang,
                 "all running nodes agree on slots and roles",
                 "所有运行中的节点对槽和角色的视图一致"
             ),
@@ -383,11 +382,11 @@ impl Expect {
 }
 
 fn describe_failover(of: &str, by: &[String], within: Option<Dur>, wording: Wording) -> String {
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     let by = if by.is_empty() {
-        tr!(lang, "a replica", "某个从节点")
+        tr!("a replica", "某个从节点")
     } else {
-        by.join(localized(" or ", " 或 ").get(lang))
+        by.join(localized(" or ", " 或 ").get())
     };
     match within {
         Some(limit) => {
@@ -408,17 +407,16 @@ fn describe_failover(of: &str, by: &[String], within: Option<Dur>, wording: Word
     }
 }
 
-fn describe_redis_cli(exit: Option<u8>, prints: Option<&str>, lang: Lang) -> String {
+fn describe_redis_cli(exit: Option<u8>, prints: Option<&str>) -> String {
     match (exit, prints) {
-        (None, None) => tr!(lang, "redis-cli is done", "redis-cli 已结束"),
+        (None, None) => tr!("redis-cli is done", "redis-cli 已结束"),
         (Some(code), None) => {
-            tr!(lang, "redis-cli is done with exit code {code}", "redis-cli 已结束，退出码 {code}")
+            tr!("redis-cli is done with exit code {code}", "redis-cli 已结束，退出码 {code}")
         }
         (None, Some(text)) => {
-            tr!(lang, "redis-cli is done and printed {text}", "redis-cli 已结束，并打印 {text}")
+            tr!("redis-cli is done and printed {text}", "redis-cli 已结束，并打印 {text}")
         }
         (Some(code), Some(text)) => tr!(
-            lang,
             "redis-cli is done with exit code {code} and printed {text}",
             "redis-cli 已结束，退出码 {code}，并打印 {text}"
         ),
@@ -428,13 +426,13 @@ fn describe_redis_cli(exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Str
 pub(super) fn describe_event(pattern: &Pattern, wording: Wording) -> String {
     match wording {
         Wording::Stored => pattern.to_string(),
-        Wording::People(lang) => pattern.clause(lang),
+        Wording::People => pattern.clause(),
     }
 }
 
 fn describe_happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
     let event = describe_event(what, wording);
-    let count = times.describe(wording.lang());
+    let count = wording.lang().scope(|| times.describe());
     let text = match times {
         Count::Exactly(0) | Count::AtMost(0) => {
             worded!(wording, "never: {event}", "\"{event}\" never happens", "不会出现“{event}”")
@@ -476,24 +474,24 @@ impl WritesWanted {
             parts.push(format!("lost ({}) {count}", cause.name()));
         }
         let client = self.client.as_deref().unwrap_or("all clients");
-        format!("writes of {client}: {}", list(&parts, Lang::En))
+        format!("writes of {client}: {}", Lang::En.scope(|| list(&parts)))
     }
 
     /// Returns a clause such as "shop has no lost writes".
-    pub(super) fn clause(&self, lang: Lang) -> String {
+    pub(super) fn clause(&self) -> String {
         let mut parts = Vec::new();
         for (what, count) in self.conditions() {
-            parts.push(what.quantity(count, lang));
+            parts.push(what.quantity(count));
         }
         for (cause, count) in &self.lost_by {
-            let lost = WriteCount::Lost.quantity(*count, lang);
+            let lost = WriteCount::Lost.quantity(*count);
             let cause = cause.text();
-            parts.push(tr!(lang, "{lost} with the cause \"{cause}\"", "{lost}（原因：{cause}）"));
+            parts.push(tr!("{lost} with the cause \"{cause}\"", "{lost}（原因：{cause}）"));
         }
-        let counts = lang.scope(|| listed(&parts));
+        let counts = listed(&parts);
         match &self.client {
-            Some(client) => tr!(lang, "{client} has {counts}", "{client} 有 {counts}"),
-            None => tr!(lang, "the clients have {counts}", "客户端共有 {counts}"),
+            Some(client) => tr!("{client} has {counts}", "{client} 有 {counts}"),
+            None => tr!("the clients have {counts}", "客户端共有 {counts}"),
         }
     }
 }

@@ -13,7 +13,7 @@ use super::observation::{
 };
 use super::wording::Wording;
 use super::{Expectation, Verdict};
-use crate::base::{Dur, Lang};
+use crate::base::Dur;
 use crate::redis::bus::Bus;
 use crate::redis::data::keyspace::Object;
 use crate::redis::repl::LinkState;
@@ -25,7 +25,7 @@ use crate::world::probe::promotions::Promotion;
 /// Checks the expectation in the current state of the world, which the caller must have advanced to
 /// `expectation.at`.
 pub fn judge_in(w: &World, book: &Book, expectation: &Expectation, wording: Wording) -> Verdict {
-    let Evaluation { ok, seen } = evaluate(w, book, &expectation.expect, wording.lang());
+    let Evaluation { ok, seen } = wording.lang().scope(|| evaluate(w, book, &expectation.expect));
     Verdict {
         at: expectation.at,
         line: expectation.line,
@@ -36,7 +36,7 @@ pub fn judge_in(w: &World, book: &Book, expectation: &Expectation, wording: Word
 }
 
 pub(super) fn holds(w: &World, book: &Book, expect: &Expect) -> bool {
-    evaluate(w, book, expect, Lang::En).ok
+    evaluate(w, book, expect).ok
 }
 
 struct Evaluation<'a> {
@@ -59,8 +59,7 @@ impl<'a> Evaluation<'a> {
     }
 }
 
-/// `lang` is the language in which a node's health lists its issues.
-fn evaluate<'a>(w: &'a World, book: &Book, expect: &'a Expect, lang: Lang) -> Evaluation<'a> {
+fn evaluate<'a>(w: &'a World, book: &Book, expect: &'a Expect) -> Evaluation<'a> {
     match expect {
         Expect::ClusterState { node, ok } => judge_each_node(w, node.as_deref(), |_, bus| {
             (bus.state_ok == *ok, NodeAnswer::ClusterState { ok: bus.state_ok })
@@ -69,7 +68,7 @@ fn evaluate<'a>(w: &'a World, book: &Book, expect: &'a Expect, lang: Lang) -> Ev
             (want.holds(bus.current_epoch), NodeAnswer::Epoch(bus.current_epoch))
         }),
         Expect::Health { node, overall } => {
-            judge_each_node(w, node.as_deref(), |host, _| match w.health_in(host, lang) {
+            judge_each_node(w, node.as_deref(), |host, _| match w.health(host) {
                 Some(health) => (health.overall == *overall, NodeAnswer::Health(health)),
                 None => (false, NodeAnswer::Silence),
             })

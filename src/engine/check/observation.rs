@@ -60,40 +60,38 @@ pub(super) enum Observation<'a> {
 impl Observation<'_> {
     /// Returns a clause that completes "expected that ..., but ...".
     pub fn describe(&self, w: &World, wording: Wording) -> String {
-        let lang = wording.lang();
+        let _language = wording.lang().enter();
         match self {
-            Self::Down => tr!(lang, "it is down", "它没有运行"),
-            Self::Paused => tr!(lang, "its process is paused", "它的进程已暂停"),
-            Self::Sentinel => tr!(lang, "it is a running sentinel", "它是正在运行的哨兵"),
+            Self::Down => tr!("it is down", "它没有运行"),
+            Self::Paused => tr!("its process is paused", "它的进程已暂停"),
+            Self::Sentinel => tr!("it is a running sentinel", "它是正在运行的哨兵"),
             Self::NoNodeId { node } => {
-                tr!(lang, "{node} never had a node ID", "{node} 从未有过节点 ID")
+                tr!("{node} never had a node ID", "{node} 从未有过节点 ID")
             }
-            Self::Role(role) => tr!(lang, "it is {}", "它{}", role.text(lang)),
-            Self::SlotCount(count) => tr!(lang, "it owns {count}", "它负责 {count}"),
+            Self::Role(role) => tr!("it is {}", "它{}", role.text()),
+            Self::SlotCount(count) => tr!("it owns {count}", "它负责 {count}"),
             Self::Slots(slots) if slots.is_empty() => {
-                tr!(lang, "it owns no slots", "它不负责任何槽")
+                tr!("it owns no slots", "它不负责任何槽")
             }
-            Self::Slots(slots) => tr!(lang, "it owns {slots}", "它负责 {slots}"),
-            Self::NoMaster => tr!(lang, "it has no master", "它没有主节点"),
+            Self::Slots(slots) => tr!("it owns {slots}", "它负责 {slots}"),
+            Self::NoMaster => tr!("it has no master", "它没有主节点"),
             Self::Link(state) => {
-                tr!(lang, "the state of the link is {state:?}", "链路的状态是 {state:?}")
+                tr!("the state of the link is {state:?}", "链路的状态是 {state:?}")
             }
-            Self::LinkTrouble(trouble) => tr!(lang, "it has {trouble}", "它有 {trouble}"),
+            Self::LinkTrouble(trouble) => tr!("it has {trouble}", "它有 {trouble}"),
             Self::OneNode(report) if wording == Wording::Stored => report.answer.describe(wording),
             Self::OneNode(report) => report.describe(wording),
 
             Self::NoNodes | Self::Disagreement(Disagreement::NoNodes) => {
-                tr!(lang, "no node is running", "没有节点在运行")
+                tr!("no node is running", "没有节点在运行")
             }
             Self::DifferingNodes(reports) => describe_differing_nodes(reports, wording),
-            Self::Agreement => tr!(lang, "they do", "确实如此"),
+            Self::Agreement => tr!("they do", "确实如此"),
             Self::Disagreement(Disagreement::AboutSlots(a, b)) => tr!(
-                lang,
                 "{a} and {b} disagree about the owner of a slot",
                 "{a} 和 {b} 对某个槽由谁负责有分歧"
             ),
             Self::Disagreement(Disagreement::AboutRoles(a, b)) => tr!(
-                lang,
                 "{a} and {b} disagree about who is a replica of whom",
                 "{a} 和 {b} 对谁是谁的从节点有分歧"
             ),
@@ -105,24 +103,23 @@ impl Observation<'_> {
                 "没有从节点取代 {of}"
             ),
             Self::Failovers(all) => {
-                list(&Vec::from_iter(all.iter().map(|failover| failover.describe(wording))), lang)
+                list(&Vec::from_iter(all.iter().map(|failover| failover.describe(wording))))
             }
-            Self::NoPromotion => tr!(lang, "there was none", "没有发生"),
+            Self::NoPromotion => tr!("there was none", "没有发生"),
             Self::Promotion { winner, at } => {
                 let time = time_since_formed(w, *at, wording);
-                tr!(lang, "{winner} was promoted at {time}", "{winner} 在 {time} 升为主节点")
+                tr!("{winner} was promoted at {time}", "{winner} 在 {time} 升为主节点")
             }
             Self::Refusals(reasons) => describe_refusals(reasons, wording),
-            Self::MovedTo(masters) if masters.is_empty() => tr!(lang, "it stayed", "它没有迁移"),
+            Self::MovedTo(masters) if masters.is_empty() => tr!("it stayed", "它没有迁移"),
             Self::MovedTo(masters) => {
-                tr!(lang, "it moved to {}", "它迁移到了 {}", list(masters, lang))
+                tr!("it moved to {}", "它迁移到了 {}", list(masters))
             }
             Self::HappenedAt(moments) => describe_occurrences(w, moments, wording),
-            Self::InOrder => tr!(lang, "in this order", "顺序如此"),
+            Self::InOrder => tr!("in this order", "顺序如此"),
             Self::MissingEvent(pattern) => {
                 let event = describe_event(pattern, wording);
                 tr!(
-                    lang,
                     "there was no \"{event}\" after the events before it",
                     "前面的事件之后没有“{event}”"
                 )
@@ -130,18 +127,18 @@ impl Observation<'_> {
 
             Self::Writes { want, ledger, unmet } => match wording {
                 Wording::Stored => stored_counts(ledger, want),
-                Wording::People(_) => unmet.as_deref().unwrap_or(want).clause(lang),
+                Wording::People => unmet.as_deref().unwrap_or(want).clause(),
             },
-            Self::NoKey => tr!(lang, "there is no such key", "没有这个键"),
-            Self::Value(value) => tr!(lang, "it is {value}", "它是 {value}"),
-            Self::OtherType(name) => tr!(lang, "it is a {name}", "它是 {name}"),
-            Self::NoReply => tr!(lang, "it has not answered any command", "它还没有响应过任何命令"),
+            Self::NoKey => tr!("there is no such key", "没有这个键"),
+            Self::Value(value) => tr!("it is {value}", "它是 {value}"),
+            Self::OtherType(name) => tr!("it is a {name}", "它是 {name}"),
+            Self::NoReply => tr!("it has not answered any command", "它还没有响应过任何命令"),
             Self::Reply(text) => {
                 let reply: String = text.chars().take(MAX_QUOTED_REPLY).collect();
-                tr!(lang, "it replied {reply}", "它返回 {reply}")
+                tr!("it replied {reply}", "它返回 {reply}")
             }
-            Self::ToolNeverRun => tr!(lang, "it was never run", "从未运行过"),
-            Self::Tool { outcome, last_line } => outcome.describe(*last_line, lang),
+            Self::ToolNeverRun => tr!("it was never run", "从未运行过"),
+            Self::Tool { outcome, last_line } => outcome.describe(*last_line),
         }
     }
 }
@@ -157,10 +154,10 @@ impl NodeReport<'_> {
         let answer = self.answer.describe(wording);
         match (wording, &self.answer) {
             (Wording::Stored, _) => format!("{node}: {answer}"),
-            (Wording::People(lang), NodeAnswer::Peer { .. }) => {
-                tr!(lang, "{node} {answer}", "{node} {answer}")
+            (Wording::People, NodeAnswer::Peer { .. }) => {
+                tr!("{node} {answer}", "{node} {answer}")
             }
-            (Wording::People(lang), _) => tr!(lang, "{node} says {answer}", "{node} 报告 {answer}"),
+            (Wording::People, _) => tr!("{node} says {answer}", "{node} 报告 {answer}"),
         }
     }
 }
@@ -176,14 +173,14 @@ pub(super) enum NodeAnswer {
 
 impl NodeAnswer {
     fn describe(&self, wording: Wording) -> String {
-        let lang = wording.lang();
+        let _language = wording.lang().enter();
         match self {
             Self::ClusterState { ok: true } => "ok".into(),
             Self::ClusterState { ok: false } => "fail".into(),
             Self::Epoch(epoch) => epoch.to_string(),
-            Self::Peer { is_known: true } => tr!(lang, "knows it", "认识它"),
-            Self::Peer { is_known: false } => tr!(lang, "does not know it", "不认识它"),
-            Self::Health(health) => health.text(lang),
+            Self::Peer { is_known: true } => tr!("knows it", "认识它"),
+            Self::Peer { is_known: false } => tr!("does not know it", "不认识它"),
+            Self::Health(health) => health.text(),
             Self::Silence => worded!(wording, "it does not answer", "nothing", "为空"),
         }
     }
@@ -196,26 +193,18 @@ pub(super) struct SeenFailover<'a> {
 
 impl SeenFailover<'_> {
     fn describe(&self, wording: Wording) -> String {
-        let lang = wording.lang();
+        let _language = wording.lang().enter();
         let winner = self.winner;
         match self.timing {
             FaultTiming::After(time) => {
                 let time = wording.measured_time(time);
-                tr!(
-                    lang,
-                    "{winner} took over {time} after the fault",
-                    "{winner} 在故障后 {time} 接管"
-                )
+                tr!("{winner} took over {time} after the fault", "{winner} 在故障后 {time} 接管")
             }
             FaultTiming::Before(time) => {
                 let time = wording.measured_time(time);
-                tr!(
-                    lang,
-                    "{winner} took over {time} before the fault",
-                    "{winner} 在故障前 {time} 接管"
-                )
+                tr!("{winner} took over {time} before the fault", "{winner} 在故障前 {time} 接管")
             }
-            FaultTiming::NoFault => tr!(lang, "{winner} took over", "{winner} 已接管"),
+            FaultTiming::NoFault => tr!("{winner} took over", "{winner} 已接管"),
         }
     }
 }
@@ -244,59 +233,56 @@ pub(super) enum ToolOutcome<'a> {
 }
 
 impl ToolOutcome<'_> {
-    fn describe(self, last_line: Option<&str>, lang: Lang) -> String {
-        let last = last_line.map_or_else(|| tr!(lang, "nothing", "没有输出"), String::from);
+    fn describe(self, last_line: Option<&str>) -> String {
+        let last = last_line.map_or_else(|| tr!("nothing", "没有输出"), String::from);
         match self {
-            Self::Running => tr!(
-                lang,
-                "it is still running; its last line: {last}",
-                "还在运行；最后一行：{last}"
-            ),
+            Self::Running => {
+                tr!("it is still running; its last line: {last}", "还在运行；最后一行：{last}")
+            }
             Self::WrongExit { code, complaint: Some(why) } => {
-                tr!(lang, "its exit code is {code}, because: {why}", "退出码是 {code}，因为：{why}")
+                tr!("its exit code is {code}, because: {why}", "退出码是 {code}，因为：{why}")
             }
             Self::WrongExit { code, complaint: None } => tr!(
-                lang,
                 "its exit code is {code}; its last line: {last}",
                 "退出码是 {code}；最后一行：{last}"
             ),
             Self::NotPrinted => {
-                tr!(lang, "it did not; its last line: {last}", "没有；最后一行：{last}")
+                tr!("it did not; its last line: {last}", "没有；最后一行：{last}")
             }
-            Self::AsExpected => tr!(lang, "its last line: {last}", "最后一行：{last}"),
+            Self::AsExpected => tr!("its last line: {last}", "最后一行：{last}"),
         }
     }
 }
 
 fn describe_differing_nodes(reports: &[NodeReport<'_>], wording: Wording) -> String {
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     let count = reports.len();
     let clauses = Vec::from_iter(reports.iter().map(|report| report.describe(wording)));
     match &clauses[..] {
-        [] => tr!(lang, "all of them", "全部如此"),
+        [] => tr!("all of them", "全部如此"),
         [first, ..] if wording != Wording::Stored && count > MAX_NAMED_NODES => {
-            tr!(lang, "{first} ({count} nodes differ)", "{first}（共 {count} 个节点不符）")
+            tr!("{first} ({count} nodes differ)", "{first}（共 {count} 个节点不符）")
         }
-        all => list(all, lang),
+        all => list(all),
     }
 }
 
 fn describe_refusals(reasons: &[CantFailover], wording: Wording) -> String {
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     if reasons.is_empty() {
-        return tr!(lang, "it logged no reason", "它没有记录原因");
+        return tr!("it logged no reason", "它没有记录原因");
     }
     let names = Vec::from_iter(reasons.iter().map(|&why| match wording {
         Wording::Stored => format!("{why:?}"),
-        Wording::People(_) => refusal_name(why).into(),
+        Wording::People => refusal_name(why).into(),
     }));
-    tr!(lang, "it logged {}", "它记录了 {}", list(&names, lang))
+    tr!("it logged {}", "它记录了 {}", list(&names))
 }
 
 fn describe_occurrences(w: &World, moments: &[SimTime], wording: Wording) -> String {
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     let Some(&first) = moments.first() else {
-        return tr!(lang, "it did not happen", "没有发生");
+        return tr!("it did not happen", "没有发生");
     };
     let time = time_since_formed(w, first, wording);
     match moments.len() {
@@ -331,5 +317,5 @@ fn stored_counts(ledger: &Ledger, want: &WritesWanted) -> String {
     if !want.lost_by.is_empty() {
         stored.extend(ledger.lost_by_cause.iter().map(|(by, n)| format!("{n} {}", by.name())));
     }
-    list(&stored, Lang::En)
+    Lang::En.scope(|| list(&stored))
 }

@@ -6,7 +6,7 @@ use super::{
     Book, Downtime, Monitor, Onlooker, Outcome, Script, Verdict, Wording, judge_in, mishap,
     routines, service, unreached,
 };
-use crate::base::{Dur, Lang, SimTime};
+use crate::base::{Dur, SimTime};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 
@@ -84,7 +84,7 @@ impl Run {
 
     /// Words the verdicts for people from now on, in the current language.
     pub fn word_for_people(&mut self) {
-        self.wording = Wording::People(Lang::current());
+        self.wording = Wording::People;
     }
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].

@@ -8,8 +8,8 @@ use crate::world::{FORMATION_LIMIT, World};
 
 /// Returns a failed verdict for the formation, and one for each expectation.
 pub(super) fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Verdict> {
-    let lang = wording.lang();
-    let text = tr!(lang, "the deployment is formed", "部署组建完成");
+    let _language = wording.lang().enter();
+    let text = tr!("the deployment is formed", "部署组建完成");
     let limit = wording.time(FORMATION_LIMIT);
     let seen = worded!(
         wording,
@@ -24,7 +24,7 @@ pub(super) fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Ve
             line: expectation.line,
             text: expectation.expect.describe(wording),
             ok: false,
-            seen: SkipReason::NeverFormed.text().get(lang).into(),
+            seen: SkipReason::NeverFormed.text().get().into(),
         });
     }
     verdicts
@@ -32,21 +32,13 @@ pub(super) fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Ve
 
 /// Says that the step with this trigger takes place, as the text of its verdict.
 pub fn describe_triggered_step(trigger: &Trigger, wording: Wording) -> String {
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     let event = expect::describe_event(&trigger.event, wording);
     if trigger.by == Dur::ZERO {
-        return tr!(
-            lang,
-            "the step after \"{event}\" is carried out",
-            "“{event}”之后的步骤得到执行"
-        );
+        return tr!("the step after \"{event}\" is carried out", "“{event}”之后的步骤得到执行");
     }
     let delay = wording.time(trigger.by);
-    tr!(
-        lang,
-        "the step {delay} after \"{event}\" is carried out",
-        "“{event}”之后 {delay} 的步骤得到执行"
-    )
+    tr!("the step {delay} after \"{event}\" is carried out", "“{event}”之后 {delay} 的步骤得到执行")
 }
 
 /// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
@@ -59,7 +51,7 @@ pub(super) fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
 
 fn trigger_verdict(w: &World, waiting: &Waiting, wording: Wording) -> Verdict {
     let Waiting { step, trigger, due } = waiting;
-    let lang = wording.lang();
+    let _language = wording.lang().enter();
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let from = w.plan.steps[*step].at;
     let end = since(w.now());
@@ -69,7 +61,6 @@ fn trigger_verdict(w: &World, waiting: &Waiting, wording: Wording) -> Verdict {
         None => {
             let from = wording.time(from);
             tr!(
-                lang,
                 "that event did not happen between {from} and the end at {ended}",
                 "从 {from} 到运行结束（{ended}），该事件没有发生"
             )
@@ -77,12 +68,11 @@ fn trigger_verdict(w: &World, waiting: &Waiting, wording: Wording) -> Verdict {
         Some(due) if due > w.now() => {
             let due = wording.time(since(due));
             tr!(
-                lang,
                 "it is due at {due}, after the end at {ended}",
                 "它要到 {due} 才执行，而运行在 {ended} 就已结束"
             )
         }
-        Some(due) => tr!(lang, "at {}", "它在 {} 执行", wording.time(since(due))),
+        Some(due) => tr!("at {}", "它在 {} 执行", wording.time(since(due))),
     };
     let done = due.filter(|due| *due <= w.now());
     Verdict { at: done.map_or(end, since), line: 0, text, ok: done.is_some(), seen }

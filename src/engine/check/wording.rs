@@ -7,7 +7,7 @@ macro_rules! worded {
     ($wording:expr, $stored:literal, $en:literal, $zh:literal $(,)?) => {
         match $wording {
             $crate::check::Wording::Stored => format!($stored),
-            $crate::check::Wording::People(lang) => $crate::base::tr!(lang, $en, $zh),
+            $crate::check::Wording::People => $crate::base::tr!($en, $zh),
         }
     };
 }
@@ -19,21 +19,21 @@ pub enum Wording {
     /// The English text in JSON and in the names of metrics. It must not change.
     Stored,
     /// Clauses that complete "expected that ..., but ...".
-    People(Lang),
+    People,
 }
 
 impl Wording {
     pub(super) fn lang(self) -> Lang {
         match self {
             Wording::Stored => Lang::En,
-            Wording::People(lang) => lang,
+            Wording::People => Lang::current(),
         }
     }
 
     pub(super) fn time(self, time: Dur) -> String {
         match self {
             Wording::Stored => time.to_string(),
-            Wording::People(_) => time.rounded(),
+            Wording::People => time.rounded(),
         }
     }
 
@@ -54,6 +54,6 @@ impl Wording {
 }
 
 /// Joins items with the language's list separator.
-pub(super) fn list(items: &[String], lang: Lang) -> String {
-    items.join(localized(", ", "，").get(lang))
+pub(super) fn list(items: &[String]) -> String {
+    items.join(localized(", ", "，").get())
 }

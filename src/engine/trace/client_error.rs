@@ -2,7 +2,7 @@
 //! change. [`write_error`] has the words for people.
 
 use super::text::first_line;
-use crate::base::{Lang, localized};
+use crate::base::localized;
 
 pub(crate) const NO_SLOT_MAP: &str = "no node told the slots";
 pub(crate) const NO_MASTER: &str = "no sentinel named a usable master";
@@ -14,7 +14,7 @@ pub(crate) const TIMEOUT: &str = "timeout";
 
 /// Describes why a write failed. The reasons that simulated clients record are translated, and a
 /// server's reply is only shortened.
-pub fn write_error(error: &str, lang: Lang) -> String {
+pub fn write_error(error: &str) -> String {
     let text = match error {
         NO_SLOT_MAP => localized("no node returned a slot map", "没有节点返回槽表"),
         NO_MASTER => localized("no sentinel named a usable master", "没有哨兵给出可用的主节点"),
@@ -27,5 +27,5 @@ pub fn write_error(error: &str, lang: Lang) -> String {
         TIMEOUT => localized("timeout", "超时"),
         reply => return first_line(reply),
     };
-    text.get(lang).into()
+    text.get().into()
 }

@@ -6,7 +6,7 @@ use std::fmt;
 use self::About::{Address, Host, Nobody, Node};
 use super::sentinel::{Kind, Place, SentinelEvent};
 use super::{EpochCause, Fact, HostId, NodeId};
-use crate::base::{Lang, Localized, localized, tr};
+use crate::base::{Localized, localized, tr};
 
 /// A kind of event.
 pub struct Happening {
@@ -295,19 +295,19 @@ impl Pattern {
     }
 
     /// Describes the event as a clause, such as "a node suspects n1".
-    pub fn clause(&self, lang: Lang) -> String {
+    pub fn clause(&self) -> String {
         if let Some(clause) = happening(self.name).and_then(|what| what.clause) {
-            let on = self.on.as_deref().unwrap_or(localized("a node", "某个节点").get(lang));
-            let other = localized("another node", "另一个节点").get(lang);
-            return lang.scope(|| clause(on, self.about.as_deref().unwrap_or(other)));
+            let on = self.on.as_deref().unwrap_or(localized("a node", "某个节点").get());
+            let other = localized("another node", "另一个节点").get();
+            return clause(on, self.about.as_deref().unwrap_or(other));
         }
-        let on = self.on.as_deref().unwrap_or(localized("a sentinel", "某个哨兵").get(lang));
+        let on = self.on.as_deref().unwrap_or(localized("a sentinel", "某个哨兵").get());
         let event = self.name;
         match &self.about {
             Some(about) => {
-                tr!(lang, "{on} logs {event} for {about}", "{on} 记录 {about} 的 {event}")
+                tr!("{on} logs {event} for {about}", "{on} 记录 {about} 的 {event}")
             }
-            None => tr!(lang, "{on} logs {event}", "{on} 记录 {event}"),
+            None => tr!("{on} logs {event}", "{on} 记录 {event}"),
         }
     }
 }

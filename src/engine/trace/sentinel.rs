@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::text::{Names, Topic, sentences};
 use super::{Level, LogLevel, read::is_id};
-use crate::base::{Address, Lang, localized, tr};
+use crate::base::{Address, localized, tr};
 
 /// Address and port of an instance. Port 0 means that the address is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -66,18 +66,18 @@ impl Subject {
         self.host.as_ref().map_or_else(|| self.at.address().to_string(), |host| host.to_string())
     }
 
-    fn describe(&self, names: &dyn Names, lang: Lang) -> String {
+    fn describe(&self, names: &dyn Names) -> String {
         match self.kind {
             Watched::Sentinel => {
-                tr!(lang, "sentinel {}", "哨兵 {}", sentinel_name(&self.name, names))
+                tr!("sentinel {}", "哨兵 {}", sentinel_name(&self.name, names))
             }
             Watched::Master => {
                 let group = &self.group;
                 let host = self.host();
                 let port = self.at.port;
-                tr!(lang, "master {group} at {host}:{port}", "主节点 {group}（{host}:{port}）")
+                tr!("master {group} at {host}:{port}", "主节点 {group}（{host}:{port}）")
             }
-            Watched::Slave => tr!(lang, "replica {}", "从节点 {}", self.name),
+            Watched::Slave => tr!("replica {}", "从节点 {}", self.name),
         }
     }
 }
@@ -339,15 +339,15 @@ impl SentinelEvent {
         self.about.as_ref().is_some_and(|s| s.kind == Watched::Master)
     }
 
-    pub fn localized(&self, names: &dyn Names, lang: Lang) -> String {
+    pub fn localized(&self, names: &dyn Names) -> String {
         let group = self.group().unwrap_or("?");
-        let instance = self.about.as_ref().map_or_else(String::new, |s| s.describe(names, lang));
-        let detail = self.detail.localized(names, lang);
+        let instance = self.about.as_ref().map_or_else(String::new, |s| s.describe(names));
+        let detail = self.detail.localized(names);
         let role = match self.detail {
             Detail::Role { master: true } => localized("master", "主节点"),
             _ => localized("replica", "从节点"),
         };
-        lang.scope(|| self.event.describe(&instance, group, &detail, role.get(lang)))
+        self.event.describe(&instance, group, &detail, role.get())
     }
 }
 
@@ -384,7 +384,7 @@ impl fmt::Display for SentinelEvent {
     }
 }
 
-sentences! { Detail, lang names;
+sentences! { Detail, names;
     Vote { leader, epoch } =>
         "votes for {leader} in epoch {epoch}", "在纪元 {epoch} 投票给 {leader}"
         [leader = sentinel_name(leader, names)];
@@ -496,7 +496,7 @@ impl SentinelNote {
     }
 }
 
-sentences! { SentinelNote, lang names;
+sentences! { SentinelNote, names;
     Running { port } => "accepts connections on port {port}", "开始在端口 {port} 接受连接";
     Id(id) => "has the id {id}", "ID 是 {id}" [id = id.chars().take(8).collect::<String>()];
     Saved => "saves its configuration", "保存配置";

@@ -6,18 +6,18 @@
 
 use super::client_error::write_error;
 use super::text::{
-    Topic, cannot_said, cant_failover_log, denied_in, deny_reason_log, first_line, packet_kind,
+    Topic, cannot_said, cant_failover_log, denied, deny_reason_log, first_line, packet_kind,
     short_id,
 };
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
-use crate::base::{Hex, Lang, localized, tr};
+use crate::base::{Hex, localized, tr};
 
 /// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line"
 /// [arguments], "sentence", "句子" [name = value];` Omit `log` for facts that Redis does not log,
 /// or use `log_by` to compute both the severity and the line. The texts can name the pattern's
 /// fields, as in `format!`.
 macro_rules! facts {
-    ($names:ident, $lang:ident; $(
+    ($names:ident; $(
         $pattern:pat $(if $when:expr)? => $level:ident $topic:ident,
         $(log $severity:ident $line:literal $([$($of:expr),*])?,)?
         $(log_by $told:expr,)?
@@ -59,14 +59,14 @@ macro_rules! facts {
                 None
             }
 
-            pub(super) fn localized(&self, $names: &dyn Names, $lang: Lang) -> String {
+            pub(super) fn localized(&self, $names: &dyn Names) -> String {
                 use Fact::*;
                 match self {
-                    Sentinel(event) => event.localized($names, $lang),
-                    SentinelNote(note) => note.localized($names, $lang),
-                    SentinelThought(thought) => thought.localized($names, $lang),
+                    Sentinel(event) => event.localized($names),
+                    SentinelNote(note) => note.localized($names),
+                    SentinelThought(thought) => thought.localized($names),
                     $($pattern $(if $when)? => {
-                        tr!($lang, $en, $zh $($(, $name = $value)*)?)
+                        tr!($en, $zh $($(, $name = $value)*)?)
                     })*
                 }
             }
@@ -96,9 +96,9 @@ fn replica_count(n: impl Into<u64>) -> String {
 }
 
 /// Describes the task that blocks a process.
-fn describe_task(what: &str, lang: Lang) -> String {
+fn describe_task(what: &str) -> String {
     if what == super::SLOW_COMMAND {
-        localized("slow command", "慢命令").get(lang).into()
+        localized("slow command", "慢命令").get().into()
     } else {
         what.into()
     }
@@ -122,7 +122,7 @@ fn refused_by_master(error: &str) -> (LogLevel, String) {
     }
 }
 
-facts! { names, lang;
+facts! { names;
     // ---- the world: faults, processes, the plan
     Formed => Headline Action,
         "the deployment is formed: all nodes agree and every replica is in sync",
@@ -150,7 +150,7 @@ facts! { names, lang;
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
     Busy { what, time } => Headline Action,
         "is busy for {time} ({what})", "忙于 {what}，持续 {time}"
-        [time = time.rounded(), what = describe_task(what, lang)];
+        [time = time.rounded(), what = describe_task(what)];
     DebugLog { text } => Notice Action,
         log Warning "DEBUG LOG: {text}",
         "notes: {text}", "记录：{text}" [text = first_line(text)];
@@ -372,7 +372,7 @@ facts! { names, lang;
     VoteDenied { to, why } => Headline Election,
         log Warning "Failover auth denied to {}: {}" [names.node_hex(*to), deny_reason_log(why)],
         "refuses to vote for {to}: {why}", "拒绝投票给 {to}：{why}"
-        [to = names.nick(*to), why = denied_in(why, lang)];
+        [to = names.nick(*to), why = denied(why)];
     VoteReceived { from, votes, needed } => Headline Election,
         "gets the vote of {from}: has {votes} of {needed} needed",
         "得到 {from} 的选票：需要 {needed} 票，已有 {votes} 票" [from = names.nick(*from)];
@@ -413,7 +413,7 @@ facts! { names, lang;
         "把 configEpoch 改为 {epoch}，因为 {with} 的与它相同" [with = names.nick(*with)];
     CantFailover { why } => Headline Election,
         log Warning "Currently unable to failover: {}" [cant_failover_log(*why)],
-        "cannot fail over: {why}", "不能做故障转移：{why}" [why = cannot_said(*why).get(lang)];
+        "cannot fail over: {why}", "不能做故障转移：{why}" [why = cannot_said(*why).get()];
     ManualAccepted { forced: false } => Headline Election, log Warning "Manual failover user request accepted.",
         "starts a manual failover", "开始手动故障转移";
     ManualAccepted { forced: true } => Headline Election, log Warning "Forced failover user request accepted.",
@@ -793,14 +793,14 @@ facts! { names, lang;
         [error = first_line(error)];
     WriteRefused { slot, error, .. } => Headline Client,
         "cannot write to slot {slot}: {error}", "无法写入槽 {slot}：{error}"
-        [error = write_error(error, lang)];
+        [error = write_error(error)];
     WriteAcked { key, version, slot, .. } => Debug Client,
         "gets write {version} to its key {key} acknowledged, slot {slot}",
         "对键 {key} 的第 {version} 次写入得到确认，槽 {slot}";
     WriteFailed { key, version, slot, error, .. } => Debug Client,
         "gets no acknowledgement of write {version} to its key {key}, slot {slot}: {error}",
         "对键 {key} 的第 {version} 次写入没有得到确认，槽 {slot}：{error}"
-        [error = write_error(error, lang)];
+        [error = write_error(error)];
     Printed { text, routine: true } => Notice Client,
         "prints {text}", "打印 {text}" [text = first_line(text)];
     Printed { text, routine: false } => Headline Client,
@@ -818,9 +818,10 @@ facts! { names, lang;
 
 #[cfg(test)]
 mod tests {
-    use super::super::text::{headline_in, log_line};
+    use super::super::text::{localized_headline, log_line};
     use super::super::{DenyReason, NodeId};
     use super::*;
+    use crate::base::Lang;
 
     struct Plain;
     impl Names for Plain {
@@ -844,7 +845,10 @@ mod tests {
     #[test]
     fn a_fact_has_a_sentence_in_each_language_and_a_line_in_the_log() {
         let sentences = |fact: &Fact| {
-            (headline_in(fact, &Plain, Lang::En), headline_in(fact, &Plain, Lang::Zh))
+            (
+                Lang::En.scope(|| localized_headline(fact, &Plain)),
+                Lang::Zh.scope(|| localized_headline(fact, &Plain)),
+            )
         };
         let granted = Fact::VoteGranted { to: NodeId(4), epoch: 7 };
         assert_eq!(
@@ -864,8 +868,11 @@ mod tests {
     #[test]
     fn what_a_user_wrote_stays_as_it_is() {
         let fact = Fact::Say { text: "no node runs".into() };
-        assert_eq!(headline_in(&fact, &Plain, Lang::Zh), "no node runs");
+        assert_eq!(Lang::Zh.scope(|| localized_headline(&fact, &Plain)), "no node runs");
         let command = Fact::Command { text: "SET is killed".into(), reply: "OK".into() };
-        assert_eq!(headline_in(&command, &Plain, Lang::Zh), "收到命令 SET is killed，返回 OK");
+        assert_eq!(
+            Lang::Zh.scope(|| localized_headline(&command, &Plain)),
+            "收到命令 SET is killed，返回 OK"
+        );
     }
 }

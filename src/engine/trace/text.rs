@@ -11,15 +11,15 @@ use crate::base::{Lang, Localized, Release, localized, tr};
 /// Describes each variant of an enum in words: `Pattern => "sentence", "句子" [name = value];`
 /// The sentences can name the pattern's fields, as in `format!`.
 macro_rules! sentences {
-    ($of:ident, $lang:ident $($names:ident)?; $(
+    ($of:ident $(, $names:ident)?; $(
         $pattern:pat => $en:literal, $zh:literal $([$($name:ident = $value:expr),*])?;
     )*) => {
         #[allow(unused_variables)]
         impl $of {
-            pub(super) fn localized(&self, $($names: &dyn Names,)? $lang: Lang) -> String {
+            pub(super) fn localized(&self, $($names: &dyn Names)?) -> String {
                 use $of::*;
                 match self {
-                    $($pattern => tr!($lang, $en, $zh $($(, $name = $value)*)?),)*
+                    $($pattern => tr!($en, $zh $($(, $name = $value)*)?),)*
                 }
             }
         }
@@ -160,27 +160,27 @@ pub fn log_line(fact: &Fact, names: &impl Names) -> Option<(LogLevel, String)> {
 /// Returns a short description of the fact, phrased to follow the host's name, as in "n3 votes for
 /// n5 in epoch 7". Facts without a host (`HostId(u32::MAX)`) get a complete sentence.
 pub fn headline(fact: &Fact, names: &impl Names) -> String {
-    fact.localized(names, Lang::En)
+    Lang::En.scope(|| fact.localized(names))
 }
 
-/// Like [`headline`], in the given language.
-pub fn headline_in(fact: &Fact, names: &impl Names, lang: Lang) -> String {
-    fact.localized(names, lang)
+/// Like [`headline`], in the current language.
+pub fn localized_headline(fact: &Fact, names: &impl Names) -> String {
+    fact.localized(names)
 }
 
-/// Like [`headline_in`], for a deployment without a cluster, whose writes have no slots.
-pub fn headline_without_slots(fact: &Fact, names: &impl Names, lang: Lang) -> String {
+/// Like [`localized_headline`], for a deployment without a cluster, whose writes have no slots.
+pub fn headline_without_slots(fact: &Fact, names: &impl Names) -> String {
     match fact {
-        Fact::WriteAccepted { by: HostId::NONE, .. } => tr!(lang, "accepts a write", "接受写入"),
-        Fact::WriteAccepted { .. } => tr!(lang, "can write", "写入成功"),
+        Fact::WriteAccepted { by: HostId::NONE, .. } => tr!("accepts a write", "接受写入"),
+        Fact::WriteAccepted { .. } => tr!("can write", "写入成功"),
         Fact::WriteRefused { by: HostId::NONE, error, .. } => {
-            tr!(lang, "refuses a write: {error}", "拒绝写入：{error}")
+            tr!("refuses a write: {error}", "拒绝写入：{error}")
         }
         Fact::WriteRefused { error, .. } => {
-            let error = write_error(error, lang);
-            tr!(lang, "cannot write: {error}", "写入失败：{error}")
+            let error = write_error(error);
+            tr!("cannot write: {error}", "写入失败：{error}")
         }
-        _ => headline_in(fact, names, lang),
+        _ => localized_headline(fact, names),
     }
 }
 
@@ -219,15 +219,10 @@ pub(super) fn cant_failover_log(why: CantFailover) -> &'static str {
 
 /// Describes why a vote was refused.
 pub fn denied(why: &DenyReason) -> String {
-    denied_in(why, Lang::En)
+    why.localized()
 }
 
-/// Like [`denied`], in the given language.
-pub fn denied_in(why: &DenyReason, lang: Lang) -> String {
-    why.localized(lang)
-}
-
-sentences! { DenyReason, lang;
+sentences! { DenyReason;
     OldEpoch { requested, current } =>
         "the request is for epoch {requested}, and epoch {current} has begun",
         "请求的是纪元 {requested}，而纪元 {current} 已经开始";

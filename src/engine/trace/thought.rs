@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::sentinel::{Place, Subject, sentinel_name};
 use super::text::{Names, Topic, sentences};
-use crate::base::{Lang, Localized, localized, tr};
+use crate::base::{Localized, localized, tr};
 
 /// Why a sentinel considers an instance down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -44,7 +44,7 @@ pub enum Unfit {
 
 impl Unfit {
     pub fn text(self) -> &'static str {
-        self.reason().get(Lang::current())
+        self.reason().get()
     }
 
     fn reason(self) -> Localized {
@@ -133,28 +133,27 @@ impl DownWhy {
 }
 
 /// Lists the sentinels that agree that the master is down.
-fn list_opinions(all: &[Opinion], names: &dyn Names, lang: Lang) -> String {
+fn list_opinions(all: &[Opinion], names: &dyn Names) -> String {
     let describe = |Opinion { of, age_ms, about }: &Opinion| {
         let sentinel = sentinel_name(of, names);
         tr!(
-            lang,
             "{sentinel} said so about {about} {age_ms} ms ago",
             "{sentinel} 在 {age_ms} ms 前说过 {about} 已下线"
         )
     };
     let all: Vec<String> = all.iter().map(describe).collect();
-    let nobody = localized("nobody else", "没有其他哨兵").get(lang);
-    if all.is_empty() { nobody.into() } else { all.join(localized(", ", "，").get(lang)) }
+    let nobody = localized("nobody else", "没有其他哨兵").get();
+    if all.is_empty() { nobody.into() } else { all.join(localized(", ", "，").get()) }
 }
 
-sentences! { SentinelThought, lang names;
+sentences! { SentinelThought, names;
     Down { about, for_ms, limit_ms, why } =>
         "{address} {behaviour} for {for_ms} ms: more than {limit_ms}",
         "{address} {behaviour}，已 {for_ms} ms：超过 {limit_ms}"
-        [address = about.at, behaviour = why.text().get(lang)];
+        [address = about.at, behaviour = why.text().get()];
     Opinions { group, yes } =>
         "counts who sees {group} as down: itself, {others}",
-        "统计认为 {group} 已下线的哨兵：自己，{others}" [others = list_opinions(yes, names, lang)];
+        "统计认为 {group} 已下线的哨兵：自己，{others}" [others = list_opinions(yes, names)];
     Candidate { group, epoch, voters, needed, .. } =>
         "wants to lead the failover of {group} in epoch {epoch}: needs {needed} of {voters} votes",
         "想在纪元 {epoch} 负责 {group} 的故障转移：需要 {voters} 票中的 {needed} 票";

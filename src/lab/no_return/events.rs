@@ -3,7 +3,7 @@
 use super::{Leap, Moment, Named, Question};
 use engine::base::{Dur, Lang, tr};
 use engine::check::{Outcome, Run};
-use engine::trace::text::{headline_in, packet_kind};
+use engine::trace::text::{localized_headline, packet_kind};
 use engine::trace::{Event, Fact, Level};
 use engine::world::World;
 
@@ -21,7 +21,7 @@ fn describe_event(w: &World, event: &Event) -> Named {
     Named {
         at_us: w.since_formed(event.at),
         host: w.names.host_name(event.host).to_string(),
-        text: headline_in(&event.fact, &w.names, Lang::En),
+        text: Lang::En.scope(|| localized_headline(&event.fact, &w.names)),
     }
 }
 
@@ -91,6 +91,6 @@ fn describe_fact(w: &World, fact: &Fact) -> String {
             let sender = w.names.nick(from);
             tr!("receives {packet} from {sender}", "收到 {sender} 的 {packet}")
         }
-        _ => headline_in(fact, &w.names, Lang::current()),
+        _ => localized_headline(fact, &w.names),
     }
 }

@@ -6,7 +6,7 @@ use super::study::Study;
 use crate::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::metric::Metric;
 use crate::provenance::Provenance;
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use engine::world::plan::Action;
 use scenario::{FAULT, Setting, has_steps};
 use support::{counted, shorten, width};
@@ -190,12 +190,12 @@ impl ScenarioTexts {
             if index == 0 {
                 title = match grid.title_of_faults(&source.text) {
                     Some(title) => title.to_string(),
-                    None => scenario.title_in(Lang::current()).into(),
+                    None => scenario.localized_title().into(),
                 };
             }
             for expectation in &scenario.script.expectations {
                 let expect = &expectation.expect;
-                expectations.insert(expect.to_string(), expect.text(Lang::current()));
+                expectations.insert(expect.to_string(), expect.text());
             }
         }
         ScenarioTexts { title, lacks_faults, expectations }

@@ -1,6 +1,6 @@
 //! Formats answers and results for the questions and exercises of lessons.
 
-use engine::base::{Lang, Localized, localized, tr};
+use engine::base::{Localized, localized, tr};
 use scenario::{Answer, Measure, Prediction, Truth};
 
 /// Translations of the comments that follow commands in lessons.
@@ -24,33 +24,33 @@ const COMMENTS: &[Localized] = &[
 ];
 
 /// Joins a label and its value with a colon.
-pub(crate) fn labelled(label: &str, value: &str, lang: Lang) -> String {
-    tr!(lang, "{label}: {value}", "{label}：{value}")
+pub(crate) fn labelled(label: &str, value: &str) -> String {
+    tr!("{label}: {value}", "{label}：{value}")
 }
 
 /// Formats an answer to a question. Returns `None` if it is not one of the choices.
-pub fn answer(prediction: &Prediction, truth: Truth, lang: Lang) -> Option<String> {
+pub fn answer(prediction: &Prediction, truth: Truth) -> Option<String> {
     match (&prediction.answer, truth) {
-        (Answer::Choice(all), Truth::Choice(i)) => all.get(i).map(|c| c.text.get(lang).to_string()),
-        (Answer::Number { measure, .. }, Truth::Number(n)) => Some(measure.with_unit(&n, lang)),
+        (Answer::Choice(all), Truth::Choice(i)) => all.get(i).map(|c| c.text.get().to_string()),
+        (Answer::Number { measure, .. }, Truth::Number(n)) => Some(measure.with_unit(&n)),
         _ => None,
     }
 }
 
 /// Describes how far an answer may deviate from the true value. Empty if the answer must be exact.
-pub fn tolerance(measure: &Measure, near: u64, lang: Lang) -> String {
+pub fn tolerance(measure: &Measure, near: u64) -> String {
     if near == 0 {
         return String::new();
     }
-    let margin = measure.with_unit(&near, lang);
-    tr!(lang, "(anything within {margin} counts)", "（误差 {margin} 以内算对）")
+    let margin = measure.with_unit(&near);
+    tr!("(anything within {margin} counts)", "（误差 {margin} 以内算对）")
 }
 
 /// Translates the trailing comment on a command in a lesson, as in `ROLE # is it still a master?`.
-pub fn command(text: &str, lang: Lang) -> String {
+pub fn command(text: &str) -> String {
     let translated = text.split_once("# ").and_then(|(command, comment)| {
         let comment = COMMENTS.iter().find(|c| c.en == comment)?;
-        Some(format!("{command}# {}", comment.get(lang)))
+        Some(format!("{command}# {}", comment.get()))
     });
     translated.unwrap_or_else(|| text.to_string())
 }
@@ -58,6 +58,7 @@ pub fn command(text: &str, lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use engine::base::Lang;
     use scenario::Scenario;
 
     #[test]
@@ -73,7 +74,7 @@ mod tests {
             }
         }
         assert_eq!(
-            command("ROLE    # is it still a master?", Lang::Zh),
+            Lang::Zh.scope(|| command("ROLE    # is it still a master?")),
             "ROLE    # 它还是主节点吗？"
         );
     }

@@ -8,7 +8,7 @@ use crate::player::coach::WatchedRun;
 use crate::player::stage::{self, Scene, first_command, look_ahead};
 use crate::player::typed_commands::{TypedCommand, TypedCommands};
 use crate::player::{accounts::Accounts, outline::Outline, totals::Totals};
-use engine::base::{Dur, Error, Id, Lang, SimTime};
+use engine::base::{Dur, Error, Id, SimTime};
 use engine::check::recovery::{Ending, RunLength, time_limit};
 use engine::trace::Level;
 use engine::world::plan::{Action, Plan};
@@ -147,16 +147,16 @@ impl Branch {
     }
 
     /// Returns the name of the branch, which is empty for the original run.
-    pub fn name(&self, lang: Lang) -> String {
-        self.name.clone().or_else(|| self.default_name(lang)).unwrap_or_default()
+    pub fn name(&self) -> String {
+        self.name.clone().or_else(|| self.default_name()).unwrap_or_default()
     }
 
-    fn default_name(&self, lang: Lang) -> Option<String> {
+    fn default_name(&self) -> Option<String> {
         let forked_at = self.forked_at?;
         let own = &self.actions()[self.actions().partition_point(|(at, _)| *at <= forked_at)..];
         let first = own.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)).next()?;
         let actions = Vec::from_iter(first.iter().map(|(_, action)| action));
-        Some(steps::branch_name(&actions, self.relative(forked_at), lang))
+        Some(steps::branch_name(&actions, self.relative(forked_at)))
     }
 
     /// Returns the timeline that is at the time of the last seek.
@@ -331,7 +331,7 @@ impl Branch {
         self.seek(t);
         loop {
             self.read_trace();
-            let Some(until) = Scene::new(self.moment(Lang::En)).foresight() else { break };
+            let Some(until) = Scene::new(self.moment()).foresight() else { break };
             look_ahead(self.timelines.shown_mut(), until, u64::MAX);
         }
         // The shown timeline may know less of the run.
@@ -348,14 +348,13 @@ impl Branch {
     }
 
     /// Returns the moment for which the branch has been prepared.
-    pub(crate) fn moment(&self, lang: Lang) -> stage::RunMoment<'_> {
+    pub(crate) fn moment(&self) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();
         stage::RunMoment {
             timeline,
             typed: &self.typed,
             lanes: &self.lanes,
             accounts: &self.accounts,
-            lang,
         }
     }
 

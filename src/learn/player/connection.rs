@@ -6,7 +6,7 @@ use super::reshard_questions::ReshardQuestions;
 use super::stage::StageFrame;
 use super::text::seconds;
 use super::transcript::{CommandStatus, exchanges};
-use engine::base::{Address, Error, Id, Lang, SimTime, tr};
+use engine::base::{Address, Error, Id, SimTime, tr};
 use engine::redis::tools::cli::{CommandLine, Invocation, Operation};
 use engine::trace::HostId;
 use engine::world::World;
@@ -48,16 +48,15 @@ impl PromptConnection {
         self.follows_redirects = false;
     }
 
-    pub fn greeting(&self, plan: &Plan, lang: Lang) -> String {
+    pub fn greeting(&self, plan: &Plan) -> String {
         let node = &plan.nodes[self.node].name;
         if self.follows_redirects {
             tr!(
-                lang,
                 "Commands now go to {node}, and follow MOVED and ASK.",
                 "接下来的命令发给 {node}，并跟随 MOVED 和 ASK。"
             )
         } else {
-            tr!(lang, "Commands now go to {node}.", "接下来的命令发给 {node}。")
+            tr!("Commands now go to {node}.", "接下来的命令发给 {node}。")
         }
     }
 
@@ -113,7 +112,7 @@ impl PromptConnection {
     /// Returns the node to which its latest command was redirected, once. redis-cli stays there.
     pub fn take_redirection(&mut self, run: WatchedRun<'_>) -> Option<usize> {
         let sent_at = self.sent_at?;
-        let sent = exchanges(run, Lang::En).into_iter().find(|it| it.by_user && it.at > sent_at)?;
+        let sent = exchanges(run).into_iter().find(|it| it.by_user && it.at > sent_at)?;
         if sent.status == CommandStatus::Pending {
             return None;
         }
@@ -143,7 +142,7 @@ pub(super) fn addressee(action: &Action, plan: &Plan) -> Option<usize> {
 
 /// Returns the time of the latest command, unless that is a step of the scenario.
 fn latest_typed_at(run: WatchedRun<'_>) -> Option<SimTime> {
-    let latest = exchanges(run, Lang::En).pop()?;
+    let latest = exchanges(run).pop()?;
     latest.by_user.then_some(latest.at)
 }
 

@@ -23,7 +23,7 @@ impl<'a> RunMoment<'a> {
             _ => None,
         });
         let (at, text) = lines.max_by_key(|(at, _)| *at)?;
-        let text = world.plan.text_in(text, self.lang);
+        let text = world.plan.localized_text(text);
         let age = now.since(at);
         let is_shown = age < MIN_STAY || age < reading_time(text) && !self.has_changed_since(at);
         is_shown.then_some(text)
@@ -43,16 +43,16 @@ impl<'a> RunMoment<'a> {
         let questions = outline.questions(self.timeline);
         let timed = questions.iter().find(|it| (it.asked..=it.answered).contains(&now))?;
         let plan = &self.timeline.world().plan;
-        let question = Span::new(plan.text_in(&timed.question.question, self.lang), Ink::Voice);
+        let question = Span::new(plan.localized_text(&timed.question.question), Ink::Voice);
         let mut lines = vec![question];
         if now == timed.answered {
-            lines.push(Span::new(plan.text_in(&timed.question.answer, self.lang), Ink::Text));
+            lines.push(Span::new(plan.localized_text(&timed.question.answer), Ink::Text));
             return Some(lines);
         }
         for (index, choice) in timed.question.choices.iter().enumerate() {
             lines.push(Span::new(format!("{}. {choice}", index + 1), Ink::Text));
         }
-        let hint = tr!(self.lang, "Press Enter for the answer.", "按 Enter 查看答案。");
+        let hint = tr!("Press Enter for the answer.", "按 Enter 查看答案。");
         lines.push(Span::new(hint, Ink::Faint));
         Some(lines)
     }

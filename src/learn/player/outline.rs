@@ -3,7 +3,7 @@
 
 use super::ink::Ink;
 use super::stage::Span;
-use engine::base::{Dur, Lang, SimTime, tr};
+use engine::base::{Dur, SimTime, tr};
 use engine::check::recovery::RunLength;
 use engine::world::{plan::Plan, time_travel::Timeline};
 use scenario::{Question, Scenario, run_length, steps};
@@ -55,12 +55,12 @@ impl Outline {
     }
 
     /// Returns the seed and the changed settings, for the header. A sandbox omits its usual seed.
-    pub fn changes(&self, seed: u64, lang: Lang) -> Vec<Span> {
+    pub fn changes(&self, seed: u64) -> Vec<Span> {
         let mut spans = Vec::new();
         let is_own_seed = seed == self.written_seed;
         if !self.is_sandbox || !is_own_seed {
             let ink = if is_own_seed { Ink::Faint } else { Ink::Accent };
-            spans.push(Span::new(tr!(lang, "seed {seed}", "种子 {seed}"), ink));
+            spans.push(Span::new(tr!("seed {seed}", "种子 {seed}"), ink));
         }
         for setting in &self.settings {
             spans.push(Span::new(setting, Ink::Accent));

@@ -86,7 +86,6 @@ pub(crate) struct Prompt<'a> {
     pub selected: usize,
     /// Whether the learner may know only what the nodes reply.
     pub is_blind: bool,
-    pub lang: Lang,
 }
 
 impl Prompt<'_> {
@@ -102,11 +101,7 @@ impl Prompt<'_> {
         Ok(match self.read_command(&line)? {
             LineOutcome::Print(lines) => {
                 let lines = line.pipeline.filter(lines);
-                LineOutcome::Print(if lines.is_empty() {
-                    vec![no_output(self.lang)]
-                } else {
-                    lines
-                })
+                LineOutcome::Print(if lines.is_empty() { vec![no_output()] } else { lines })
             }
             outcome => outcome,
         })
@@ -116,11 +111,7 @@ impl Prompt<'_> {
         let line = &*self.in_folder(&typed.command);
         if self.ends_redis_cli(line) {
             self.connection.close();
-            return Ok(LineOutcome::Note(tr!(
-                self.lang,
-                "redis-cli has ended.",
-                "redis-cli 已退出。"
-            )));
+            return Ok(LineOutcome::Note(tr!("redis-cli has ended.", "redis-cli 已退出。")));
         }
         if let Some(word) = ProgramWord::parse(line) {
             return Ok(LineOutcome::Program(word));
@@ -138,7 +129,7 @@ impl Prompt<'_> {
             self.connection.clear(self.branches.current().watched_run());
             return Ok(LineOutcome::Nothing);
         }
-        if let Some(files) = scenario::list_files(line, self.world(), self.lang) {
+        if let Some(files) = scenario::list_files(line, self.world()) {
             return Ok(LineOutcome::Print(files?));
         }
         if let Some(path) = &typed.log {
@@ -147,7 +138,6 @@ impl Prompt<'_> {
         if let Some(port) = line.strip_prefix("cd ").and_then(scenario::port_in_path) {
             self.connection.folder_port = Some(port);
             return Ok(LineOutcome::Note(tr!(
-                self.lang,
                 "`redis-server redis.conf` now starts the node with port {port}.",
                 "现在 `redis-server redis.conf` 会启动端口为 {port} 的节点。"
             )));
@@ -166,7 +156,7 @@ impl Prompt<'_> {
         let is_answer = reshard.as_mut().is_some_and(|it| it.take_answer(&line, &world.plan));
         let begun = ReshardQuestions::begin(&line, &world.plan)?;
         if let Some(questions) = if is_answer { reshard.take() } else { begun } {
-            if let Some(question) = questions.open_question(self.lang) {
+            if let Some(question) = questions.open_question() {
                 *reshard = Some(questions);
                 return Ok(LineOutcome::Print(vec![question]));
             }
@@ -220,11 +210,11 @@ impl Prompt<'_> {
         if !self.branches.current().is_formed() {
             return Err(Error::new(checks::NOT_FORMED));
         }
-        let scenario = Box::new(self.lang.scope(|| scenario::with_nodes(source, &nodes, line))?);
+        let scenario = Box::new(scenario::with_nodes(source, &nodes, line)?);
         for branch in self.branches.all_mut() {
             branch.add_nodes(&scenario.plan);
         }
-        let note = first.greeting(&scenario.plan, self.lang);
+        let note = first.greeting(&scenario.plan);
         Ok(Some(LineOutcome::NodesAdded { scenario, note }))
     }
 
@@ -232,25 +222,24 @@ impl Prompt<'_> {
         let node = self.connection.node;
         let world = self.world();
         let note = if prompt_node(world, node, self.is_blind) == node {
-            self.connection.greeting(&world.plan, self.lang)
+            self.connection.greeting(&world.plan)
         } else {
-            checks::not_running(&world.plan.nodes[node].name).get(self.lang).into()
+            checks::not_running(&world.plan.nodes[node].name).get().into()
         };
         LineOutcome::Connect { node, note }
     }
 
     fn answer(&self, request: Request, line: &ShellLine) -> Result<LineOutcome, Error> {
         let world = self.world();
-        let lang = self.lang;
         Ok(match request {
             Request::Do(actions) => self.act(actions, line)?,
             Request::GoTo(time) => self.go_to(&time)?,
             Request::Slot(_) if self.is_blind => return Err(Error::new(ASK_THE_NODES)),
-            Request::Slot(slot) => LineOutcome::Print(slot_lookup::look_up(world, &slot, lang)?),
+            Request::Slot(slot) => LineOutcome::Print(slot_lookup::look_up(world, &slot)?),
             Request::Save(file) => LineOutcome::Save(file),
             Request::Name(name) => LineOutcome::Name(name),
             Request::Steps => LineOutcome::Print(self.steps()),
-            Request::Help => LineOutcome::Print(scenario::console_help(world.is_cluster(), lang)),
+            Request::Help => LineOutcome::Print(scenario::console_help(world.is_cluster())),
         })
     }
 
@@ -263,7 +252,7 @@ impl Prompt<'_> {
                 actions = vec![Action::Kill { node }];
             }
         }
-        Ok(LineOutcome::Act(checks::check_faults(self.world(), actions, self.lang)?, typed))
+        Ok(LineOutcome::Act(checks::check_faults(self.world(), actions)?, typed))
     }
 
     /// Returns the server that would obey DEBUG SEGFAULT. To all others, its crash is a `kill -9`.
@@ -292,7 +281,6 @@ impl Prompt<'_> {
             && let Some(length) = text.strip_prefix('+')
         {
             note = Some(tr!(
-                self.lang,
                 "Went back in time. To go forward instead, type `sleep {length}`.",
                 "时间倒回去了。想往后走，请输入 `sleep {length}`。"
             ));
@@ -304,8 +292,7 @@ impl Prompt<'_> {
     fn steps(&self) -> Vec<String> {
         let branch = self.branches.current();
         if branch.actions().is_empty() {
-            let none =
-                tr!(self.lang, "You have not changed this run yet.", "你还没有改变这次运行。");
+            let none = tr!("You have not changed this run yet.", "你还没有改变这次运行。");
             return vec![none];
         }
         saving::steps_text(branch.current_timeline()).trim().lines().map(String::from).collect()

@@ -1,6 +1,6 @@
 //! The questions of `redis-cli --cluster reshard`. Their answers become its options.
 
-use engine::base::{Error, Lang, tr};
+use engine::base::{Error, tr};
 use engine::world::plan::Plan;
 use scenario::shell;
 
@@ -52,21 +52,18 @@ impl ReshardQuestions {
     }
 
     /// Returns `None` once the line is complete.
-    pub fn open_question(&self, lang: Lang) -> Option<String> {
+    pub fn open_question(&self) -> Option<String> {
         let number = self.sources.len() + 1;
         Some(match self.missing_option()? {
             SLOTS => tr!(
-                lang,
                 "How many slots do you want to move (from 1 to 16384)?",
                 "要迁移多少个槽（1 到 16384）？"
             ),
             TO => tr!(
-                lang,
                 "Which node receives them? Type its id or its name.",
                 "由哪个节点接收？请输入它的 ID 或名字。"
             ),
             _ => tr!(
-                lang,
                 "Source node #{number}? Type an id or a name, `done` after the last, or `all`.",
                 "第 {number} 个源节点是？请输入 ID 或名字，输完后输入 `done`，或直接输入 `all`。"
             ),

@@ -61,7 +61,7 @@ impl RunMoment<'_> {
         let mut marks = self.step_marks();
         marks.extend(self.loss_marks().into_iter().filter(|mark| mark.at <= shown_to));
         for question in outline.questions(self.timeline) {
-            let label = Phrase::new(tr!(self.lang, "question", "问题"), Ink::Voice);
+            let label = Phrase::new(tr!("question", "问题"), Ink::Voice);
             marks.push(BarMark { at: self.relative(question.asked), label });
         }
         marks.retain(|mark| mark.at <= length);
@@ -118,13 +118,13 @@ impl RunMoment<'_> {
         for together in actions.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)) {
             let (at, _) = together[together.len() - 1];
             let actions = Vec::from_iter(together.iter().map(|(_, action)| *action));
-            marks.push(BarMark { at: self.relative(at), label: step_label(&actions, self.lang) });
+            marks.push(BarMark { at: self.relative(at), label: step_label(&actions) });
         }
         marks
     }
 
     fn loss_marks(self) -> Vec<BarMark> {
-        let forms = [tr!(self.lang, "writes lost", "写入丢失"), tr!(self.lang, "lost", "丢失")];
+        let forms = [tr!("writes lost", "写入丢失"), tr!("lost", "丢失")];
         let label = Phrase::of(forms, Ink::Bad);
         let totals = self.accounts.known_totals(self.timeline);
         let times = totals.losses.iter().map(|lost| self.relative(lost.at));
@@ -171,12 +171,12 @@ impl RunBar {
 }
 
 /// Names the actions of one moment, in several lengths.
-fn step_label(actions: &[&Action], lang: Lang) -> Phrase {
+fn step_label(actions: &[&Action]) -> Phrase {
     let first = actions[0];
-    let mut forms = vec![steps::short_together(actions, lang)];
+    let mut forms = vec![steps::short_together(actions)];
     let name = match first.request() {
         Some([command, ..]) => command.to_uppercase(),
-        _ => steps::short_in(first, lang),
+        _ => steps::localized_short(first),
     };
     forms.push(if actions.len() > 1 {
         format!("{name} +{}", actions.len() - 1)
@@ -184,7 +184,7 @@ fn step_label(actions: &[&Action], lang: Lang) -> Phrase {
         name.clone()
     });
     // In English, the verb comes first.
-    if lang == Lang::En
+    if Lang::current() == Lang::En
         && let Some((verb, _)) = name.split_once(' ')
     {
         forms.push(verb.into());

@@ -26,7 +26,7 @@ pub struct Keywords {
 impl Keywords {
     /// `path` is the folder and the name, such as `lessons/08-hash-tags`.
     pub fn of(path: &str, scenario: &Scenario) -> Keywords {
-        let [en, zh] = Lang::ALL.map(|lang| scenario.title_in(lang));
+        let [en, zh] = Lang::ALL.map(|lang| lang.scope(|| scenario.localized_title()));
         let lesson = scenario.lesson.as_deref();
         let name = path.rsplit('/').next().unwrap_or(path);
         let name = name.trim_start_matches(|c: char| c.is_ascii_digit());

@@ -1,6 +1,6 @@
 //! The answer to the prompt's command `slot`: who owns a slot in each node's view, and its keys.
 
-use engine::base::{Error, Lang, tr};
+use engine::base::{Error, tr};
 use engine::world::World;
 use engine::world::probe::beliefs::SlotBelief;
 use scenario::parse_slot;
@@ -8,9 +8,8 @@ use scenario::parse_slot;
 const MAX_LISTED_KEYS: usize = 24;
 
 /// Describes a slot, given its number or a key that hashes to it.
-pub(crate) fn look_up(world: &World, text: &str, lang: Lang) -> Result<Vec<String>, Error> {
+pub(crate) fn look_up(world: &World, text: &str) -> Result<Vec<String>, Error> {
     let slot = parse_slot(text)?;
-    let _language = lang.enter();
     let mut lines = Vec::new();
     if text.parse::<u64>().is_err() {
         lines.push(tr!("The key {text} is in slot {slot}.", "键 {text} 在槽 {slot}。"));

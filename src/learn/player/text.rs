@@ -1,8 +1,7 @@
 //! Formats times, and describes events.
 
-use engine::base::Lang;
 use engine::trace::Event;
-use engine::trace::text::{headline_in, headline_without_slots};
+use engine::trace::text::{headline_without_slots, localized_headline};
 use engine::world::time_travel::Timeline;
 pub use scenario::{parse_time, seconds};
 pub(crate) use support::padded;
@@ -21,11 +20,11 @@ pub fn speed((simulated, real): (u64, u64)) -> String {
 }
 
 /// Describes an event of this run. Outside a cluster, writes are described without their slots.
-pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String {
+pub(crate) fn describe(timeline: &Timeline, event: &Event) -> String {
     if timeline.world().is_cluster() {
-        headline_in(&event.fact, timeline.names(), lang)
+        localized_headline(&event.fact, timeline.names())
     } else {
-        headline_without_slots(&event.fact, timeline.names(), lang)
+        headline_without_slots(&event.fact, timeline.names())
     }
 }
 

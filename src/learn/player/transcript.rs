@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::typed_commands::TypedCommands;
 use super::{accounts::Accounts, coach::WatchedRun};
 use analysis::{Failure, Operation, OperationKind, Operations, Progress};
-use engine::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
+use engine::base::{Dur, Id, Localized, SimTime, localized, tr};
 use engine::params::{ignored_in_command, without_effect};
 use engine::redis::tools::cli::{Admin, Redirect, connect_error};
 use engine::resp::Value;
@@ -56,7 +56,7 @@ pub(crate) enum CommandStatus {
 /// but the user's are included.
 ///
 /// The cost grows with the number of commands, not with the length of the trace.
-pub(crate) fn exchanges(run: WatchedRun<'_>, lang: Lang) -> Vec<CommandExchange> {
+pub(crate) fn exchanges(run: WatchedRun<'_>) -> Vec<CommandExchange> {
     let WatchedRun { timeline, accounts } = run;
     let world = timeline.world();
     if world.formed_at.is_none() {
@@ -67,7 +67,7 @@ pub(crate) fn exchanges(run: WatchedRun<'_>, lang: Lang) -> Vec<CommandExchange>
     let mut steps: Vec<_> = world.step_times().filter(|(at, _)| is_due(*at)).collect();
     steps.sort_by_key(|(at, _)| *at);
     let operations = accounts.operations(timeline);
-    let mut reader = ExchangeReader::new(world, &operations, lang);
+    let mut reader = ExchangeReader::new(world, &operations);
     let mut out = Vec::new();
     for (at, step) in steps {
         let action = &step.action;
@@ -92,10 +92,9 @@ pub fn transcript(
     timeline: &Timeline,
     accounts: &Accounts,
     typed: &TypedCommands,
-    lang: Lang,
 ) -> Vec<(SimTime, bool, String)> {
     let mut out = Vec::new();
-    let all = typed.exchanges(WatchedRun { timeline, accounts }, lang);
+    let all = typed.exchanges(WatchedRun { timeline, accounts });
     for exchange in all.into_iter().filter(|exchange| exchange.by_user) {
         out.push((exchange.at, true, exchange.command));
         let reply = exchange.reply.iter().map(|line| line.to_string());
@@ -124,7 +123,6 @@ impl CommandOutput {
 /// Finds the results of steps, which it must be given in order.
 struct ExchangeReader<'a> {
     world: &'a World,
-    lang: Lang,
     /// The first reply to each command, with the time at which it arrived.
     answers: BTreeMap<FactId, (SimTime, &'a Value)>,
     operations: &'a Operations,
@@ -135,14 +133,13 @@ struct ExchangeReader<'a> {
 }
 
 impl<'a> ExchangeReader<'a> {
-    fn new(world: &'a World, operations: &'a Operations, lang: Lang) -> ExchangeReader<'a> {
+    fn new(world: &'a World, operations: &'a Operations) -> ExchangeReader<'a> {
         let mut answers = BTreeMap::new();
         for (command, at, value) in world.replies_by_command() {
             answers.entry(command).or_insert((at, value));
         }
         ExchangeReader {
             world,
-            lang,
             answers,
             operations,
             claimed: BTreeSet::new(),
@@ -177,7 +174,7 @@ impl<'a> ExchangeReader<'a> {
         };
         if by_user && matches!(status, CommandStatus::Failed | CommandStatus::Refused) {
             let output = reply.last().map_or("", |line| line);
-            notes.extend(shell::hint_after_failure(action, output, &self.world.plan, self.lang));
+            notes.extend(shell::hint_after_failure(action, output, &self.world.plan));
         }
         if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
             let note = without_effect(command, &ignored, &mut Vec::new());
@@ -244,23 +241,19 @@ impl<'a> ExchangeReader<'a> {
         } else if operation.is_running() {
             let note = match self.world.command_blocker(operation.host) {
                 Some(CommandBlocker::Silent(_)) => self.waits_for_silent(node),
-                _ => NO_ANSWER.get(self.lang).into(),
+                _ => NO_ANSWER.get().into(),
             };
             CommandOutput::unanswered(CommandStatus::Pending, note)
         } else {
-            let note = tr!(
-                self.lang,
-                "(no answer: {node} closed the connection)",
-                "（没有响应：{node} 关闭了连接）"
-            );
+            let note =
+                tr!("(no answer: {node} closed the connection)", "（没有响应：{node} 关闭了连接）");
             CommandOutput::unanswered(CommandStatus::Done, note)
         }
     }
 
     fn refusal(&self, node: &str, host: HostId) -> CommandOutput {
         if self.powered_off.contains(node) {
-            let note =
-                tr!(self.lang, "(no answer: {node} is unreachable)", "（没有响应：连不上 {node}）");
+            let note = tr!("(no answer: {node} is unreachable)", "（没有响应：连不上 {node}）");
             return CommandOutput::unanswered(CommandStatus::Refused, note);
         }
         let spec = self.world.plan.nodes.get(host.index());
@@ -275,7 +268,6 @@ impl<'a> ExchangeReader<'a> {
             let to = self.world.name_at(hop.to);
             let error = &hop.error;
             notes.push(tr!(
-                self.lang,
                 "({from} replied {error}, so redis-cli asked {to})",
                 "（{from} 返回 {error}，于是 redis-cli 转向 {to}）"
             ));
@@ -294,20 +286,16 @@ impl<'a> ExchangeReader<'a> {
                 Some(CommandBlocker::Silent(at)) => self.waits_for_silent(&self.world.name_at(at)),
                 Some(CommandBlocker::Working(at)) => {
                     let node = self.world.name_at(at);
-                    tr!(self.lang, "(waiting for {node})", "（正在等待 {node}）")
+                    tr!("(waiting for {node})", "（正在等待 {node}）")
                 }
-                None => STILL_RUNS.get(self.lang).into(),
+                None => STILL_RUNS.get().into(),
             });
         }
         CommandOutput { status, reply: tool.output().to_vec(), notes }
     }
 
     fn waits_for_silent(&self, node: &str) -> String {
-        tr!(
-            self.lang,
-            "(waiting for {node}, which does not respond)",
-            "（正在等待 {node}，它没有响应）"
-        )
+        tr!("(waiting for {node}, which does not respond)", "（正在等待 {node}，它没有响应）")
     }
 }
 
@@ -367,7 +355,7 @@ mod tests {
             let reply = e.reply.first().map_or("", |line| line);
             format!("{who} {:?} {}: {reply}", e.status, e.command)
         };
-        exchanges(WatchedRun { timeline, accounts }, Lang::En).into_iter().map(line).collect()
+        exchanges(WatchedRun { timeline, accounts }).into_iter().map(line).collect()
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::coach::WatchedRun;
 use super::transcript::{CommandExchange, CommandStatus, exchanges};
-use engine::base::{Lang, SimTime, tr};
+use engine::base::{SimTime, tr};
 use engine::world::plan::Action;
 use scenario::{Pipeline, ShellLine, steps};
 
@@ -37,7 +37,7 @@ impl TypedCommand {
         Some(TypedCommand { line: line.into(), is_crash, ..typed })
     }
 
-    fn rewrite(&self, exchange: &mut CommandExchange, lang: Lang) {
+    fn rewrite(&self, exchange: &mut CommandExchange) {
         exchange.command.clone_from(&self.line);
         if self.is_crash {
             exchange.reply = vec!["Error: Server closed the connection".into()];
@@ -51,12 +51,11 @@ impl TypedCommand {
             // The output no longer has the form that the request implies.
             exchange.request = None;
             if exchange.reply.is_empty() {
-                exchange.notes.push(no_output(lang));
+                exchange.notes.push(no_output());
             }
         }
         if self.is_repeated {
             exchange.notes.push(tr!(
-                lang,
                 "(it has run once; press ↑ and Enter to run it again)",
                 "（只执行了一次；按 ↑ 和回车再执行一次）"
             ));
@@ -64,8 +63,8 @@ impl TypedCommand {
     }
 }
 
-pub(super) fn no_output(lang: Lang) -> String {
-    tr!(lang, "(no output)", "（没有输出）")
+pub(super) fn no_output() -> String {
+    tr!("(no output)", "（没有输出）")
 }
 
 /// The typed commands of a branch, by the times of their actions.
@@ -87,11 +86,11 @@ impl TypedCommands {
     }
 
     /// Returns the [`exchanges`] as the console shows them.
-    pub(crate) fn exchanges(&self, run: WatchedRun<'_>, lang: Lang) -> Vec<CommandExchange> {
-        let mut all = exchanges(run, lang);
+    pub(crate) fn exchanges(&self, run: WatchedRun<'_>) -> Vec<CommandExchange> {
+        let mut all = exchanges(run);
         for exchange in all.iter_mut().filter(|exchange| exchange.by_user) {
             if let Some(typed) = self.0.get(&exchange.at) {
-                typed.rewrite(exchange, lang);
+                typed.rewrite(exchange);
             }
         }
         all

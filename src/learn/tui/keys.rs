@@ -5,7 +5,7 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use engine::base::{Dur, Lang, Localized, localized};
+use engine::base::{Dur, Localized, localized};
 
 pub(super) const SPACE: Localized = localized("space", "空格");
 /// How long a key or a click is ignored where a second one would be a slip, such as Enter on a new
@@ -103,9 +103,9 @@ impl Key {
         }
     }
 
-    pub fn name(self, lang: Lang) -> String {
+    pub fn name(self) -> String {
         match self {
-            Key::Char(' ') => SPACE.get(lang).into(),
+            Key::Char(' ') => SPACE.get().into(),
             Key::Char(c) => c.into(),
             Key::Ctrl(c) => format!("^{}", c.to_ascii_uppercase()),
             Key::Plain(KeyCode::Left) => "←".into(),
@@ -128,8 +128,8 @@ pub struct Shortcut {
 }
 
 impl Shortcut {
-    pub fn key_names(&self, lang: Lang) -> String {
-        Vec::from_iter(self.keys.iter().map(|(key, _)| key.name(lang))).join(" ")
+    pub fn key_names(&self) -> String {
+        Vec::from_iter(self.keys.iter().map(|(key, _)| key.name())).join(" ")
     }
 }
 

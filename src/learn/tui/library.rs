@@ -10,8 +10,8 @@ use super::picker::{Entry, List};
 use super::session::{AnyScreen, Catalog};
 use super::{SMALLEST, model::Model, theme::Theme};
 use crate::player::search::Keywords;
-use engine::base::Error;
-use scenario::{Lang, Scenario, Setting, Text, with_section};
+use engine::base::{Error, Lang};
+use scenario::{Scenario, Setting, Text, with_section};
 
 /// The scenario shown on the home screen.
 pub const HOME_SCENARIO: &str = "@/cluster/sandbox.toml";
@@ -19,7 +19,6 @@ pub const HOME_SCENARIO: &str = "@/cluster/sandbox.toml";
 /// The built-in scenarios. They are parsed on first use.
 pub struct Library {
     scenarios: OnceCell<Vec<(String, Scenario)>>,
-    lang: Lang,
     theme: Theme,
     keeper: Keeper,
     /// See [`Model::is_still`].
@@ -31,10 +30,9 @@ pub struct Library {
 }
 
 impl Library {
-    pub fn new(lang: Lang, theme: Theme, progress: Option<PathBuf>) -> Library {
+    pub fn new(theme: Theme, progress: Option<PathBuf>) -> Library {
         Library {
             scenarios: OnceCell::new(),
-            lang,
             theme,
             keeper: Keeper(progress),
             is_still: false,
@@ -66,7 +64,7 @@ impl Library {
 
     /// Returns the list of lessons and scenarios, with only the matches of a query if there is one.
     pub fn list(&self, query: &str) -> AnyScreen {
-        let mut list = List::new(self.entries(), self.theme, self.lang);
+        let mut list = List::new(self.entries(), self.theme);
         if !query.is_empty() {
             list.search_for(query);
         }
@@ -75,7 +73,7 @@ impl Library {
 
     /// Returns the screen for a lesson or scenario.
     pub fn screen(&self, scenario: &Scenario, seed: u64) -> AnyScreen {
-        match LessonPlayer::new(scenario, seed, self.lang, self.theme) {
+        match LessonPlayer::new(scenario, seed, self.theme) {
             None => AnyScreen::Run(Box::new(self.player(scenario, seed))),
             Some(mut player) => {
                 player.model = with_source(player.model, scenario);
@@ -100,7 +98,6 @@ impl Library {
 
     fn player(&self, scenario: &Scenario, seed: u64) -> Model {
         let mut model = Model::of(scenario, seed, self.theme, SMALLEST);
-        model.lang = self.lang;
         model.is_still = self.is_still;
         model.navigation.offers = Offers::new(&self.entries());
         model = model.with_coach(&scenario.source);
@@ -128,7 +125,8 @@ impl Catalog for Library {
 fn entry(name: &str, scenario: &Scenario, Progress(marks): &Progress) -> Entry {
     let keywords = Keywords::of(name, scenario);
     let name = name.to_string();
-    let title = Text { en: title(scenario, Lang::En), zh: title(scenario, Lang::Zh) };
+    let title =
+        Text { en: Lang::En.scope(|| title(scenario)), zh: Lang::Zh.scope(|| title(scenario)) };
     let Some(lesson) = &scenario.lesson else {
         let about = Text { en: scenario.teaches.join("; "), zh: String::new() };
         return Entry { name, title, about, number: None, mark: None, keywords };
@@ -138,14 +136,14 @@ fn entry(name: &str, scenario: &Scenario, Progress(marks): &Progress) -> Entry {
 }
 
 /// Returns the title of a scenario and, for a lesson, its section of the textbook.
-fn title(scenario: &Scenario, lang: Lang) -> String {
-    with_section(scenario.title_in(lang), scenario.lesson.as_ref().map_or("", |l| &l.chapter), lang)
+fn title(scenario: &Scenario) -> String {
+    with_section(scenario.localized_title(), scenario.lesson.as_ref().map_or("", |l| &l.chapter))
 }
 
 /// Attaches the scenario's source text to the model so that the run can be saved, and shows the
 /// scenario's warning, if any.
 fn with_source(mut model: Model, scenario: &Scenario) -> Model {
-    model.note = scenario.opening_note(model.lang);
+    model.note = scenario.opening_note();
     model.secrets = scenario.source.secrets.clone();
     model.source = Some(scenario.source.clone());
     model.named = scenario::named(&scenario.source).ok();

@@ -8,7 +8,6 @@ use super::model::{Model, Msg, update};
 use super::{session::Screen, theme::Theme, view::view};
 use engine::base::Error;
 use engine::base::{Dur, tr};
-use scenario::Lang;
 
 /// Minimum time between two fetches.
 const MIN_INTERVAL: Dur = Dur::secs(1);
@@ -65,8 +64,7 @@ impl Live {
             }
             Err(why) => {
                 self.has_ended = true;
-                self.shown.note =
-                    Some(tr!(self.shown.lang, "No more updates: {why}", "不再更新：{why}"));
+                self.shown.note = Some(tr!("No more updates: {why}", "不再更新：{why}"));
             }
         }
     }
@@ -128,9 +126,5 @@ impl Screen for Live {
 
     fn theme(&self) -> Theme {
         self.shown.theme
-    }
-
-    fn lang(&self) -> Lang {
-        self.shown.lang
     }
 }

@@ -12,7 +12,7 @@ use super::session::{Screen, ScreenRequest};
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
 use crate::player::search::{Keywords, search};
 use crate::player::words::is_listed;
-use scenario::{Lang, Text, begins_section};
+use scenario::{Text, begins_section};
 
 /// The rows by which PgUp and PgDn move the selection.
 const PAGE_ROWS: i64 = 10;
@@ -69,7 +69,6 @@ impl ListRow {
 
 pub struct List {
     pub(super) theme: Theme,
-    pub(super) lang: Lang,
     pub(super) entries: Vec<Entry>,
     /// The line shown above the list. If `None`, the number of finished lessons is shown instead.
     pub(super) banner: Option<String>,
@@ -91,11 +90,10 @@ pub struct List {
 
 impl List {
     /// Creates the list and selects the first unfinished lesson.
-    pub fn new(entries: Vec<Entry>, theme: Theme, lang: Lang) -> List {
+    pub fn new(entries: Vec<Entry>, theme: Theme) -> List {
         let first = entries.iter().position(Entry::is_unfinished).unwrap_or(0);
         let mut list = List {
             theme,
-            lang,
             entries,
             banner: None,
             open_folder: None,
@@ -406,10 +404,6 @@ impl Screen for List {
 
     fn theme(&self) -> Theme {
         self.theme
-    }
-
-    fn lang(&self) -> Lang {
-        self.lang
     }
 
     fn take_request(&mut self) -> Option<ScreenRequest> {

@@ -11,7 +11,7 @@ use super::model::{Model, Msg, update};
 use super::picker::{Entry, List};
 use super::view::view;
 use super::{lesson::LessonPlayer, live::Live, theme::Theme};
-use scenario::Lang;
+use engine::base::Lang;
 
 /// A full-screen view with its own state.
 pub(super) trait Screen {
@@ -25,7 +25,6 @@ pub(super) trait Screen {
     /// Returns the player, if the screen has one.
     fn player(&mut self) -> Option<&mut Model>;
     fn theme(&self) -> Theme;
-    fn lang(&self) -> Lang;
     /// Takes the screen's pending request to the session, if any.
     fn take_request(&mut self) -> Option<ScreenRequest> {
         None
@@ -71,18 +70,6 @@ impl AnyScreen {
         }
     }
 
-    fn set_lang(&mut self, lang: Lang) {
-        match self {
-            AnyScreen::List(list) => list.lang = lang,
-            AnyScreen::Run(model) => model.lang = lang,
-            AnyScreen::Lesson(player) => {
-                player.lang = lang;
-                player.model.lang = lang;
-            }
-            AnyScreen::Live(_) => {}
-        }
-    }
-
     fn screen_mut(&mut self) -> &mut dyn Screen {
         match self {
             AnyScreen::List(s) => &mut **s,
@@ -122,10 +109,6 @@ impl Screen for Model {
         self.theme
     }
 
-    fn lang(&self) -> Lang {
-        self.lang
-    }
-
     fn take_request(&mut self) -> Option<ScreenRequest> {
         self.navigation.request.take()
     }
@@ -162,7 +145,6 @@ pub struct Session {
     pub chosen: Option<usize>,
     /// The error message, if the learner's progress could not be saved.
     pub unkept: Option<String>,
-    chosen_lang: Option<Lang>,
     quit: bool,
 }
 
@@ -170,15 +152,7 @@ impl Session {
     pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
         let screens = vec![first];
         let size = super::SMALLEST;
-        Session {
-            screens,
-            catalog,
-            size,
-            chosen: None,
-            unkept: None,
-            chosen_lang: None,
-            quit: false,
-        }
+        Session { screens, catalog, size, chosen: None, unkept: None, quit: false }
     }
 
     pub fn has_quit(&self) -> bool {
@@ -258,7 +232,6 @@ impl Session {
             Some(ScreenRequest::Finished) => self.finish_lessons(),
             Some(ScreenRequest::Language(lang)) => {
                 lang.make_current();
-                self.chosen_lang = Some(lang);
                 self.adjust_screen();
             }
             Some(ScreenRequest::Quit) => self.quit = true,
@@ -320,13 +293,8 @@ impl Session {
         self.close_lesson();
     }
 
-    /// Gives the current screen the size and the language of the session.
+    /// Gives the current screen the size of the session, and lays it out again.
     fn adjust_screen(&mut self) {
-        if let Some(lang) = self.chosen_lang
-            && let Some(screen) = self.screens.last_mut()
-        {
-            screen.set_lang(lang);
-        }
         let resize = Msg::resize(self.size);
         self.top_mut().update(resize);
     }
@@ -354,7 +322,7 @@ impl Session {
         if entries.is_empty() {
             return;
         }
-        let list = List::new(entries, self.top().theme(), self.top().lang());
+        let list = List::new(entries, self.top().theme());
         self.screens.push(AnyScreen::List(Box::new(list)));
         self.adjust_screen();
     }

@@ -2,18 +2,18 @@
 
 use serde_json::{Value, json};
 
-use engine::base::{Id, Lang, Localized, localized};
+use engine::base::{Id, Localized, localized};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::view::{Observer, Process, Role};
 
 /// Returns the buttons for a node, each with its line for the console. They are the same in every
 /// state of the node, so that none takes the place of another under the pointer.
-pub(super) fn node_buttons(world: &World, node: usize, lang: Lang) -> Vec<Value> {
-    let view = world.view_in(Observer::Truth, lang);
+pub(super) fn node_buttons(world: &World, node: usize) -> Vec<Value> {
+    let view = world.view(Observer::Truth);
     let own = &view.nodes[node];
     let name = &own.name;
-    let button = |label: Localized, line: String, is_enabled: bool| json!({"label": label.get(lang), "line": line, "isEnabled": is_enabled});
+    let button = |label: Localized, line: String, is_enabled: bool| json!({"label": label.get(), "line": line, "isEnabled": is_enabled});
     let responds = |process| matches!(process, Process::Up | Process::Busy);
     let cuts = &world.net.cuts;
     let has_link = (0..view.nodes.len() + world.plan.clients.len())

@@ -22,7 +22,7 @@ impl Session {
     }
 
     fn compare_with(&mut self, changed: ChangedRun) -> Result<Value, Error> {
-        let mut replay = Session::new(changed.scenario, Some(self.seed), self.lang);
+        let mut replay = Session::new(changed.scenario, Some(self.seed));
         replay.end = changed.outline.end;
         replay.outline = changed.outline;
         self.pair_with(replay, Subject::Review(changed.change));
@@ -33,11 +33,11 @@ impl Session {
     pub(super) fn coach_frame(&mut self) -> Value {
         let news = self.coach.watch(self.branches.current().watched_run());
         json!({
-            "news": news.as_ref().map(|news| news.get(self.lang)),
+            "news": news.as_ref().map(|news| news.get()),
             "score": self.coach.score(),
             "offersReview": self.coach.offers_review(),
             "isReplaying": self.coach.is_replaying(),
-            "menu": self.coach.menu(self.lang),
+            "menu": self.coach.menu(),
         })
     }
 
@@ -52,6 +52,6 @@ impl Session {
         if request["close"] == true {
             self.coach.close_menu();
         }
-        json!(self.coach.menu(self.lang))
+        json!(self.coach.menu())
     }
 }

@@ -28,9 +28,7 @@ impl PairedPlayer for Session {
         (&mut self.pairing, &mut self.branches, &mut self.coach)
     }
 
-    fn hand_over_to(&mut self, next: &mut Session) {
-        next.lang = self.lang;
-    }
+    fn hand_over_to(&mut self, next: &mut Session) {}
 }
 
 impl Session {
@@ -70,7 +68,6 @@ impl Session {
 
     /// Handles the requests that concern both runs while a comparison is open.
     pub(super) fn ask_comparison(&mut self, request: &Value, room: FigureRoom) -> Option<Reply> {
-        let lang = self.lang;
         let (comparison, mut runs) = self.compared_mut()?;
         let now = request["t"].as_i64().unwrap_or(0).max(comparison.start());
         Some(match request["do"].as_str()? {
@@ -85,7 +82,7 @@ impl Session {
                 let stop = comparison.stop();
                 let now = now.min(stop.unwrap_or(now));
                 comparison.seek(runs.each_mut().map(|run| &mut **run), now);
-                let frame = comparison.frame(runs.map(|run| &*run), now, room, lang);
+                let frame = comparison.frame(runs.map(|run| &*run), now, room);
                 let step = comparison.step();
                 Ok(json!(PageComparison { frame, stop, step, speed: comparison.speed() }))
             }

@@ -96,7 +96,6 @@ pub(super) struct PageStage {
 
 impl Session {
     pub(super) fn frame(&mut self, t: SimTime, options: &ViewOptions) -> PageFrame {
-        let lang = self.lang;
         self.branch_mut().prepare(t);
         self.follow_advice();
         let coach = self.coach_frame();
@@ -108,9 +107,7 @@ impl Session {
         let branch = self.branch();
         let (scene, pace) = self.paced_scene(options.speed, &cue);
         let actions = match options.selected {
-            Some(node) if !cue.is_blind => {
-                node_buttons(branch.current_timeline().world(), node, lang)
-            }
+            Some(node) if !cue.is_blind => node_buttons(branch.current_timeline().world(), node),
             _ => Vec::new(),
         };
         let (guide, situation) = match card {
@@ -121,7 +118,7 @@ impl Session {
         self.coach.hide_unneeded_zones(&mut stage);
         self.connection.hide_cleared(branch.watched_run(), &mut stage);
         let has_trouble = card.is_none() && scene.has_trouble();
-        let is_question = card.is_none() && branch.moment(lang).question(&self.outline).is_some();
+        let is_question = card.is_none() && branch.moment().question(&self.outline).is_some();
         PageFrame {
             t: branch.relative(t),
             stage: PageStage { parts: stage, bar: self.run_bar(&cue) },
@@ -134,7 +131,7 @@ impl Session {
             situation,
             lesson: scene.lesson(),
             has_trouble,
-            advice: self.consultation.as_ref().map(|advice| advice.sheet(lang)),
+            advice: self.consultation.as_ref().map(|advice| advice.sheet()),
             coach,
             actions,
             is_unfinished,
@@ -144,12 +141,12 @@ impl Session {
 
     /// Returns the list of a figure, for the moment that the branch has been prepared for.
     pub(super) fn list(&self, figure: MainFigure) -> Option<ListFigure> {
-        Scene::new(self.branch().moment(self.lang)).list_figure(&Cue { figure, ..Cue::default() })
+        Scene::new(self.branch().moment()).list_figure(&Cue { figure, ..Cue::default() })
     }
 
     /// Returns the scene, and the pace that it asks for.
     fn paced_scene(&self, chosen: Option<Speed>, cue: &Cue) -> (Scene<'_>, Option<Pace>) {
-        let mut scene = Scene::new(self.branch().moment(self.lang));
+        let mut scene = Scene::new(self.branch().moment());
         let pace = if cue.is_blind { None } else { scene.pace(!cue.is_lesson) };
         scene.play_at(chosen.or(pace.map(|pace| pace.speed)).unwrap_or(Speed::REAL_TIME));
         (scene, pace)
@@ -167,7 +164,7 @@ impl Session {
 
     /// In the exam, the bar has only the time.
     fn run_bar(&self, cue: &Cue) -> RunBar {
-        let mut bar = self.branch().moment(self.lang).run_bar(&self.outline, self.end_time());
+        let mut bar = self.branch().moment().run_bar(&self.outline, self.end_time());
         if cue.is_blind {
             bar.marks.clear();
             bar.stretches.clear();
@@ -176,8 +173,8 @@ impl Session {
     }
 
     fn guide(&self, scene: &Scene<'_>, eyes: Option<usize>) -> Vec<Span> {
-        let guide = self.branch().moment(self.lang).caption(scene, &self.outline, eyes);
-        match self.coach.replay_caption(self.lang) {
+        let guide = self.branch().moment().caption(scene, &self.outline, eyes);
+        match self.coach.replay_caption() {
             Some(replay) => {
                 [replay].into_iter().chain(guide.sentences).take(Guide::SENTENCES).collect()
             }

@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use super::{Session, lesson};
 use crate::player::branch::Branch;
 use crate::player::{ink::Ink, outline::Outline, path, stage::Span};
-use engine::base::Lang;
 use engine::trace::MODEL;
 use scenario::{MainFigure, steps};
 
@@ -15,28 +14,28 @@ impl Session {
         let lesson = self.scenario.lesson.as_deref();
         let mut info = json!({
             "name": library::inside(&self.scenario.source.shown),
-            "title": self.scenario.title_in(self.lang),
+            "title": self.scenario.localized_title(),
             "lang": self.lang.name(),
             "seed": self.seed,
             "changes": self.changes(),
-            "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get(self.lang))),
+            "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get())),
             "compared": self.comparison_info(),
             "place": self.pairing.place(),
             "model": MODEL,
-            "warning": self.scenario.opening_note(self.lang),
+            "warning": self.scenario.opening_note(),
             "end": self.end.0,
             "cluster": self.branch().timeline().world().is_cluster(),
             "sentinels": self.plan.has_sentinels(),
             "nodes": self.plan.nodes.iter().map(|node| &node.name).collect::<Vec<_>>(),
             "clients": self.plan.clients.iter().map(|client| &client.name).collect::<Vec<_>>(),
             "hasFaults": self.plan.steps.iter().any(|step| steps::changes(&step.action)),
-            "lesson": lesson.map(|lesson| path::title(lesson, self.lang)),
-            "terms": lesson.map(|lesson| lesson::terms(lesson, self.lang)),
+            "lesson": lesson.map(|lesson| path::title(lesson)),
+            "terms": lesson.map(|lesson| lesson::terms(lesson)),
             "lessons": lesson::names(),
             "teaches": self.path.is_some(),
             "exercise": self.is_exercise(),
             "blind": self.is_blind(),
-            "branches": self.branches.all().iter().map(|it| origin(it, self.lang)).collect::<Value>(),
+            "branches": self.branches.all().iter().map(|it| origin(it)).collect::<Value>(),
             "current": self.branches.index(),
             "actions": action_lines(self.branch()),
         });
@@ -52,16 +51,16 @@ impl Session {
 
     /// Returns the seed and the changed settings. A lesson has them only if they are unusual.
     fn changes(&self) -> Vec<Span> {
-        let mut changes = Outline::of(&self.scenario).changes(self.seed, self.lang);
+        let mut changes = Outline::of(&self.scenario).changes(self.seed);
         changes.retain(|span| self.path.is_none() || span.ink != Ink::Faint);
         changes
     }
 }
 
 /// Names a branch, and says when it has diverged, and from which one.
-fn origin(branch: &Branch, lang: Lang) -> Value {
+fn origin(branch: &Branch) -> Value {
     let parted = branch.forked_at.map(|at| branch.relative(at));
-    json!({"name": branch.name(lang), "parted": parted, "parent": branch.parent})
+    json!({"name": branch.name(), "parted": parted, "parent": branch.parent})
 }
 
 /// Returns the user's actions in a branch as console lines, each with its time.

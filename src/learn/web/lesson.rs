@@ -11,7 +11,7 @@ use crate::player::path::{
     Attempt, Attempts, Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, Stop,
 };
 use crate::player::{branch::Branch, branches::Branches};
-use engine::base::{Dur, Error, Lang, SimTime};
+use engine::base::{Dur, Error, SimTime};
 use scenario::{Lesson, Picture, SPEEDS};
 
 /// The place in a lesson that a link names.
@@ -66,12 +66,9 @@ pub(super) fn names() -> Vec<String> {
 }
 
 /// Returns the terms of a lesson with their meanings, the new ones first.
-pub(super) fn terms(lesson: &Lesson, lang: Lang) -> Value {
+pub(super) fn terms(lesson: &Lesson) -> Value {
     let (new, old) = lesson.terms();
-    new.iter()
-        .chain(&old)
-        .map(|term| json!([term.word.get(lang), term.meaning.get(lang)]))
-        .collect()
+    new.iter().chain(&old).map(|term| json!([term.word.get(), term.meaning.get()])).collect()
 }
 
 fn attempt(branch: &Branch, t: SimTime) -> ExerciseAttempt<'_> {
@@ -81,12 +78,12 @@ fn attempt(branch: &Branch, t: SimTime) -> ExerciseAttempt<'_> {
 impl Session {
     pub(super) fn card(&self, t: SimTime) -> Option<Card> {
         let path = self.path.as_ref()?;
-        let mut card = path.card(attempt(self.branch(), t), self.lang);
+        let mut card = path.card(attempt(self.branch(), t));
         if self.is_key_moment
             && let Some(picture) = self.picture()
         {
             card.blocks.clear();
-            card.text(picture.caption.get(self.lang), Ink::Voice);
+            card.text(picture.caption.get(), Ink::Voice);
             if !picture.pointers.is_empty() {
                 card.cue.pointers.clone_from(&picture.pointers);
             }
@@ -207,7 +204,7 @@ impl Session {
             "hasPassed": path.has_passed(),
             "isFinished": path.is_finished(),
             "next": next,
-            "note": path.undo_note(self.lang),
+            "note": path.undo_note(),
         }))
     }
 }

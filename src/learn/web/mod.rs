@@ -76,12 +76,12 @@ impl Session {
     ///
     /// # Errors
     /// Returns a user-facing message listing the scenario's errors, if there are any.
-    pub fn open(source: Source, seed: Option<u64>, lang: Lang) -> Result<Session, Error> {
-        let scenario = lang.scope(|| Scenario::read_pasted(source))?;
-        Ok(Session::new(scenario, seed, lang))
+    pub fn open(source: Source, seed: Option<u64>) -> Result<Session, Error> {
+        let scenario = Scenario::read_pasted(source)?;
+        Ok(Session::new(scenario, seed))
     }
 
-    pub fn new(scenario: Scenario, seed: Option<u64>, lang: Lang) -> Session {
+    pub fn new(scenario: Scenario, seed: Option<u64>) -> Session {
         let plan = Arc::clone(&scenario.plan);
         let end = scenario.script.end;
         let seed = seed.unwrap_or(scenario.seed);
@@ -91,7 +91,7 @@ impl Session {
             outline: Outline::of(&scenario),
             pairing: Pairing::default(),
             scenario,
-            lang,
+            lang: Lang::current(),
             seed,
             plan,
             path: None,

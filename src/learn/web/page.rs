@@ -156,7 +156,7 @@ mod tests {
     fn the_first_picture_is_up_to_date() {
         let source =
             super::super::source(&json!({"name": "cluster/sandbox"})).expect("a built-in scenario");
-        let mut session = Session::open(source, None, Lang::En).expect("it opens");
+        let mut session = Session::open(source, None).expect("it opens");
         let text = first_frame_script(&mut session).expect("it forms");
         if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
             std::fs::write("src/learn/web/page/first.js", &text).expect("written");

@@ -10,7 +10,7 @@ use crate::player::coach::WatchedRun;
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::prompt::{LOCKED, LineOutcome, ProgramWord, Prompt, cleaned, prompt_node};
 use crate::player::{transcript::transcript, typed_commands::TypedCommand};
-use engine::base::{Dur, Error, SimTime, tr};
+use engine::base::{Dur, Error, Lang, SimTime, tr};
 use engine::rerun::OneByOne;
 use engine::world::plan::{Action, Plan};
 use scenario::GLOSSARY;
@@ -38,11 +38,10 @@ impl Session {
             branches: &mut self.branches,
             connection: &mut self.connection,
             selected,
-            lang: self.lang,
         };
         Ok(match prompt.read(line)? {
             LineOutcome::Act(..) | LineOutcome::GoTo { .. } if is_locked => {
-                json!({"note": LOCKED.get(self.lang)})
+                json!({"note": LOCKED.get()})
             }
             LineOutcome::Nothing => json!({}),
             LineOutcome::Note(note) => json!({"note": note}),
@@ -75,18 +74,17 @@ impl Session {
     }
 
     fn program_reply(&self, command: ProgramWord, line: &str) -> Value {
-        let lang = self.lang;
         match command {
             ProgramWord::Lessons => json!({"lessons": true}),
             ProgramWord::Sandbox(name) => json!({"open": name}),
-            ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != lang}),
+            ProgramWord::Language(chosen) => json!({"switchLanguage": chosen != Lang::current()}),
             ProgramWord::Quit => {
-                json!({"note": tr!(lang, "To quit, close this tab.", "要退出，请关闭这个标签页。")})
+                json!({"note": tr!( "To quit, close this tab.", "要退出，请关闭这个标签页。")})
             }
             ProgramWord::Glossary => {
                 let mut text = String::new();
                 for term in GLOSSARY {
-                    text += &format!("{}\n  {}\n", term.word.get(lang), term.meaning.get(lang));
+                    text += &format!("{}\n  {}\n", term.word.get(), term.meaning.get());
                 }
                 json!({"typed": line, "print": text})
             }
@@ -95,11 +93,10 @@ impl Session {
 
     /// Returns the console's lines up to time `t`, each with whether the user has typed it.
     pub(super) fn console_lines(&mut self, t: SimTime) -> Value {
-        let lang = self.lang;
         self.branch_mut().seek(t);
         let branch = self.branch();
-        let lines = transcript(branch.current_timeline(), branch.accounts(), &branch.typed, lang)
-            .into_iter();
+        let lines =
+            transcript(branch.current_timeline(), branch.accounts(), &branch.typed).into_iter();
         lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
     }
 

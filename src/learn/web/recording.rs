@@ -33,7 +33,7 @@ const RECORDED_LISTS: [MainFigure; 2] = [MainFigure::Events, MainFigure::Beliefs
 pub(super) fn moments(session: &mut Session) -> Vec<SimTime> {
     let end = session.end_time();
     session.branch_mut().prepare(end);
-    session.branch().moment(session.lang).moments(&session.outline)
+    session.branch().moment().moments(&session.outline)
 }
 
 /// Returns the frames of the whole run as a JSON list, or `None` if it would exceed `most` bytes.

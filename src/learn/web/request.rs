@@ -101,7 +101,7 @@ impl Session {
         let branch = self.branches.current_mut();
         loop {
             branch.prepare(t);
-            if let Some(next) = branch.moment(self.lang).next_moment(&self.outline, end) {
+            if let Some(next) = branch.moment().next_moment(&self.outline, end) {
                 return branch.relative(next);
             }
             branch.prepare(end.min(branch.current_timeline().known_to() + SEARCH_STEP));
@@ -114,7 +114,7 @@ impl Session {
         }
         let branch = self.branches.current_mut();
         branch.prepare(t);
-        branch.relative(branch.moment(self.lang).previous_moment(&self.outline))
+        branch.relative(branch.moment().previous_moment(&self.outline))
     }
 
     pub(super) fn switch_branch(&mut self, index: usize) {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::player::search::{Keywords, search};
 use crate::player::words;
 use engine::base::Error;
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use scenario::{Scenario, Setting, Source, varied_text};
 
 /// Loads the scenario named in or embedded in a request, and applies the request's settings. For a
@@ -21,7 +21,7 @@ pub fn source(request: &Value) -> Result<Source, Error> {
         Some(text) => Source::new(name, text.into(), "".as_ref()),
         None => {
             let path = library::find(name);
-            let path = path.ok_or_else(|| unknown_scenario(name, request))?;
+            let path = path.ok_or_else(|| unknown_scenario(name))?;
             scenario::source(path.as_ref())?
         }
     };
@@ -41,24 +41,22 @@ pub(super) fn settings(list: &Value) -> Result<Vec<Setting>, Error> {
     list.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::parse).collect()
 }
 
-fn unknown_scenario(name: &str, request: &Value) -> String {
-    let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
+fn unknown_scenario(name: &str) -> String {
     match library::mistyped(name) {
         Some(near) => tr!(
-            lang,
             "No scenario is named `{name}`. Did you mean `{near}`?",
             "没有名为 `{name}` 的场景。你是想找 `{near}` 吗？"
         ),
         None => {
-            tr!(lang, "No scenario is named `{name}`.", "没有名为 `{name}` 的场景。")
+            tr!("No scenario is named `{name}`.", "没有名为 `{name}` 的场景。")
         }
     }
 }
 
 /// Lists the built-in scenarios, lessons first.
-pub fn library(lang: Lang) -> Value {
+pub fn library() -> Value {
     let all = scenario::built_in_scenarios();
-    all.iter().map(|(path, scenario)| library_entry(path, scenario, lang)).collect()
+    all.iter().map(|(path, scenario)| library_entry(path, scenario)).collect()
 }
 
 /// Returns the positions in the [`library`] that match a query, the best one first.
@@ -70,7 +68,7 @@ pub(super) fn search_library(query: &str) -> Value {
     search(query, &*ALL).into()
 }
 
-fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {
+fn library_entry(path: &str, scenario: &Scenario) -> Value {
     let name = library::inside(path);
     let folder = name.split('/').next().unwrap_or_default();
     let lesson = scenario.lesson.as_deref();
@@ -78,10 +76,10 @@ fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {
     let is_core = lesson.is_some_and(|lesson| scenario::is_core(lesson.order));
     json!({
         "name": name,
-        "group": section.or(words::folder_heading(folder)).map_or(folder, |heading| heading.get(lang)),
-        "core": is_core.then(|| scenario::core_legend(lang)),
+        "group": section.or(words::folder_heading(folder)).map_or(folder, |heading| heading.get()),
+        "core": is_core.then(|| scenario::core_legend()),
         "isListed": words::is_listed(folder),
-        "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
+        "title": lesson.map_or(scenario.localized_title(), |lesson| lesson.title.get()),
         "lesson": lesson.map(|lesson| lesson.order),
         "section": lesson.map(|lesson| &lesson.chapter),
     })

@@ -32,8 +32,8 @@ impl Tab {
     /// Handles a request of the page. An error is a reply too.
     pub fn ask(&mut self, request: &Value) -> Value {
         let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
-        let reply = lang.scope(|| self.reply(request, lang));
-        reply.unwrap_or_else(|error| json!({"error": error.to_string_in(lang)}))
+        let _language = lang.enter();
+        self.reply(request).unwrap_or_else(|error| json!({"error": error.to_string()}))
     }
 
     /// Returns the learner's way through the lesson that has been started.
@@ -41,16 +41,16 @@ impl Tab {
         self.session.as_mut()?.path.as_mut()
     }
 
-    fn reply(&mut self, request: &Value, lang: Lang) -> Reply {
+    fn reply(&mut self, request: &Value) -> Reply {
         match request["do"].as_str() {
             Some("open") => {
-                let session = self.open(request, lang)?;
+                let session = self.open(request)?;
                 let link = link_parts(request, &session.scenario.source.secrets);
                 let mut info = self.session.insert(session).info();
                 info["link"] = link;
                 Ok(info)
             }
-            Some("library") => Ok(library(lang)),
+            Some("library") => Ok(library()),
             Some("search") => Ok(search_library(request["query"].as_str().unwrap_or_default())),
             _ => {
                 let session = self.session.as_mut().ok_or_else(|| misuse("no run is open"))?;
@@ -64,11 +64,11 @@ impl Tab {
     }
 
     /// Opens the run that a request names. A sweep opens two, and compares them.
-    fn open(&self, request: &Value, lang: Lang) -> Result<Session, Error> {
+    fn open(&self, request: &Value) -> Result<Session, Error> {
         let seed = request["seed"].as_u64();
         let source = self.source(request)?;
         let Ok(settings) = <[Setting; 2]>::try_from(settings(&request["sweep"])?) else {
-            return Session::open(source, seed, lang);
+            return Session::open(source, seed);
         };
         let swept = |place: usize| match &self.sweep {
             Some(runs)
@@ -78,8 +78,8 @@ impl Tab {
             }
             _ => source.varied(&settings[place..=place], Directives::Known),
         };
-        let mut first = Session::open(swept(0)?, seed, lang)?;
-        let second = Session::open(swept(1)?, Some(first.seed), lang)?;
+        let mut first = Session::open(swept(0)?, seed)?;
+        let second = Session::open(swept(1)?, Some(first.seed))?;
         let secrets = &source.secrets;
         first.pair_with(second, Subject::Sweep(settings.map(|it| secrets.in_setting(&it))));
         first.compare(None)?;

@@ -24,7 +24,7 @@ impl Server {
         let parsed =
             scenario::parse_among(&line, &command_names(), plan, request.node.unwrap_or(0));
         let verb = &request.verb;
-        match parsed.map_err(|why| why.to_string_in(Lang::En))? {
+        match parsed.map_err(|why| Lang::En.scope(|| why.to_string()))? {
             Request::Do(actions) => self.run_actions(actions),
             _ => Err(Error::new(format!(
                 "`{verb}` only works in the player: save the session and open it with `slotscope \
@@ -37,8 +37,9 @@ impl Server {
     fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, Error> {
         self.check_real_servers(&actions)?;
         self.await_starts(&actions)?;
-        let checked = checks::check_faults(&self.world, actions, Lang::En)
-            .map_err(|why| why.to_string_in(Lang::En))?;
+        let checked = Lang::En
+            .scope(|| checks::check_faults(&self.world, actions))
+            .map_err(|why| Lang::En.scope(|| why.to_string()))?;
         for action in checked.actions {
             if let Some(request) = action.request() {
                 let node = action.node().and_then(|name| self.world.host(name));
@@ -86,11 +87,13 @@ impl Server {
 
     /// Sends a Redis command to a node, and returns the node's reply.
     fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
-        let not_running = || Error::new(checks::not_running(name).get(Lang::En));
+        let not_running = || Error::new(Lang::En.scope(|| checks::not_running(name).to_string()));
         let host = self.world.host(name).ok_or_else(not_running)?;
         match self.world.process(host) {
             Process::Up | Process::Busy => {}
-            Process::Paused => return Err(Error::new(checks::paused(name).get(Lang::En))),
+            Process::Paused => {
+                return Err(Error::new(Lang::En.scope(|| checks::paused(name).to_string())));
+            }
             _ => return Err(not_running()),
         }
         let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));

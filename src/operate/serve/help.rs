@@ -1,7 +1,6 @@
 //! The names and descriptions of the control commands.
 
 use super::text;
-use engine::base::Lang;
 use engine::resp::Value;
 use scenario::VERBS;
 
@@ -86,7 +85,7 @@ pub(super) fn reply() -> Value {
         lines.push(line(command.name, command.arguments, command.about));
     }
     for verb in VERBS.iter().filter(|verb| find(verb.word).is_none() && verb.is_fault()) {
-        lines.push(line(verb.word, verb.form, verb.what.get(Lang::En)));
+        lines.push(line(verb.word, verb.form, verb.what.en));
     }
     Value::Array(lines)
 }

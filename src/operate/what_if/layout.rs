@@ -6,7 +6,7 @@ use super::instance::{Instance, Instances};
 use super::places::{place, reject_twins};
 use super::read::read;
 use crate::what_if::evidence::{Gap, Reading};
-use engine::base::{Error, Lang};
+use engine::base::Error;
 use engine::redis::rules::Version;
 use engine::redis_output::NodesText;
 use support::{lookalike, paste};
@@ -56,13 +56,13 @@ impl Layout {
     pub fn read(name: &str, text: &[u8]) -> Result<Layout, Vec<Error>> {
         let text = String::from_utf8_lossy(text);
         let reading = Reading::of(name, &text)?;
-        Layout::of(&reading, Lang::current())
+        Layout::of(&reading)
     }
 
-    /// Like [`Layout::read`], for a text that has been read. The notes are in `lang`.
-    pub fn of(reading: &Reading<'_>, lang: Lang) -> Result<Layout, Vec<Error>> {
+    /// Like [`Layout::read`], for a text that has been read.
+    pub fn of(reading: &Reading<'_>) -> Result<Layout, Vec<Error>> {
         let Reading { name, text, evidence, views, left_out } = reading;
-        let (views, note) = lang.scope(|| views.latest(left_out.as_ref()));
+        let (views, note) = views.latest(left_out.as_ref());
         if views.is_empty() {
             return Err(match evidence.first_trouble(name) {
                 Some(trouble) => vec![trouble],
@@ -70,7 +70,7 @@ impl Layout {
             });
         }
         let table = believed_table(&views);
-        let layout = lang.scope(|| read(name, &table));
+        let layout = read(name, &table);
         let layout = layout.map_err(|errors| lookalike::explain(errors, name, text));
         if let Some(gap) = &evidence.gap
             && gap.hides_nodes()
@@ -82,14 +82,14 @@ impl Layout {
         let mut layout = layout?;
         reject_twins(name, layout.instances().map(|it| it.place.host.as_str()))?;
         layout.notes.splice(0..0, note);
-        layout.notes.splice(0..0, lang.scope(|| evidence.gap.as_ref().map(Gap::describe)));
+        layout.notes.splice(0..0, evidence.gap.as_ref().map(Gap::describe));
         Ok(layout)
     }
 
     /// Applies a host map. See [`place`] for its format and its errors.
-    pub fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+    pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<Error>> {
         let instances = self.members.iter_mut().map(|member| &mut member.instance);
-        self.notes.extend(place(name, text, instances.collect(), lang)?);
+        self.notes.extend(place(name, text, instances.collect())?);
         Ok(())
     }
 
@@ -177,7 +177,7 @@ pub(super) mod tests {
             let host = hosts[i % hosts.len()];
             map += &format!("10.0.0.{} {host}\n10.0.1.{} {host}\n", i + 1, i + 1);
         }
-        l.place("map", &map, Lang::En).unwrap();
+        l.place("map", &map).unwrap();
         l
     }
 
@@ -190,7 +190,7 @@ pub(super) mod tests {
             let hosts = fuzz::mutate(hosts.as_bytes(), &of_hosts);
             match Layout::read("nodes", &fuzz::mutate(nodes(2).as_bytes(), &of_nodes)) {
                 Ok(mut layout) => {
-                    let placed = layout.place("hosts", &String::from_utf8_lossy(&hosts), Lang::En);
+                    let placed = layout.place("hosts", &String::from_utf8_lossy(&hosts));
                     prop_assert!(placed.map_or_else(|wrong| !wrong.is_empty(), |()| true));
                 }
                 Err(wrong) => prop_assert!(!wrong.is_empty()),
@@ -233,8 +233,7 @@ pub(super) mod tests {
     fn requires_every_node_in_a_map() {
         let mut l = ring(3, &["a", "b", "c"]);
         assert_eq!([0, 3].map(|node| l.members[node].instance.known_host()), [Some("a"); 2]);
-        let e =
-            l.place("m", "10.0.0.1:7000 x r1 z1\n10.9.9.9 y\n10.0.0.2\n", Lang::En).unwrap_err();
+        let e = l.place("m", "10.0.0.1:7000 x r1 z1\n10.9.9.9 y\n10.0.0.2\n").unwrap_err();
         let e = Error::listed(e).to_string();
         assert!(
             e.contains("m:2: there is no node `10.9.9.9`")

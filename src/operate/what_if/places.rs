@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use super::host_map::{self, HostMapLine, known_columns};
 use super::instance::{ASKED, Instance, Place};
-use engine::base::{Bilingual, Error, Lang, error, text};
+use engine::base::{Bilingual, Error, error, text};
 use support::paste::without_colours;
 use support::{abbreviated_names, lookalike};
 
@@ -20,7 +20,7 @@ pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place
     let instance =
         |&(addr, id): &(&str, &str)| Instance { id: id.into(), ..Instance::new(addr, "") };
     let mut instances = Vec::from_iter(keys.iter().map(instance));
-    place(name, text, instances.iter_mut().collect(), Lang::En)?;
+    place(name, text, instances.iter_mut().collect())?;
     Ok(instances.into_iter().map(|instance| instance.place).collect())
 }
 
@@ -42,7 +42,6 @@ pub(super) fn place(
     file: &str,
     text: &str,
     instances: Vec<&mut Instance>,
-    lang: Lang,
 ) -> Result<Vec<String>, Vec<Error>> {
     let matched = match_lines(file, text, &Vec::from_iter(instances.iter().map(|it| &**it)));
     let (places, notes) = matched.map_err(|errors| lookalike::explain(errors, file, text))?;
@@ -50,7 +49,7 @@ pub(super) fn place(
         instance.place = place;
         instance.maybe.clear();
     }
-    Ok(notes.iter().map(|note| note.get(lang).to_string()).collect())
+    Ok(notes.iter().map(|note| note.get().to_string()).collect())
 }
 
 /// A host map has no brackets around an IPv6 address.

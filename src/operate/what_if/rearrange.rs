@@ -327,7 +327,7 @@ mod tests {
 
     fn placed(map: &str) -> Watch {
         let mut w = Watch::read("s", &text()).unwrap();
-        w.place("map", map, Default::default()).unwrap();
+        w.place("map", map).unwrap();
         w
     }
 

@@ -14,7 +14,7 @@ use super::places::{place, reject_twins};
 use crate::what_if::evidence::{Reading, is_about_sentinels};
 use analysis::sentinel::NO_NEW_CLIENTS;
 use analysis::votes_needed;
-use engine::base::{Error, Lang, tr};
+use engine::base::{Error, tr};
 use engine::redis::rules::Version;
 use support::counted;
 
@@ -144,23 +144,23 @@ impl Instances for Watch {
 impl Watch {
     #[cfg(test)]
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<Error>> {
-        Watch::of(&Reading::of(file, text)?, Lang::current())
+        Watch::of(&Reading::of(file, text)?)
     }
 
-    /// Interprets the output of the SENTINEL commands. The notes are in `lang`.
+    /// Interprets the output of the SENTINEL commands.
     ///
     /// # Errors
     /// Returns all errors, with their line numbers.
-    pub fn of(reading: &Reading<'_>, lang: Lang) -> Result<Watch, Vec<Error>> {
-        let watch = lang.scope(|| read(reading))?;
+    pub fn of(reading: &Reading<'_>) -> Result<Watch, Vec<Error>> {
+        let watch = read(reading)?;
         reject_twins(reading.name, watch.instances().map(|it| it.place.host.as_str()))?;
         Ok(watch)
     }
 
     /// Applies a host map. See [`place`] for its format and its errors.
-    pub fn place(&mut self, name: &str, text: &str, lang: Lang) -> Result<(), Vec<Error>> {
+    pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<Error>> {
         let instances = self.processes.iter_mut().map(|process| &mut process.instance);
-        self.notes.extend(place(name, text, instances.collect(), lang)?);
+        self.notes.extend(place(name, text, instances.collect())?);
         Ok(())
     }
 
@@ -367,9 +367,9 @@ pub(super) mod tests {
         let text = format!("[fd00::3]:26379> SENTINEL MASTERS\n{}", text());
         let mut watch = Watch::read("s", &text).unwrap();
         let map = "10.0.0.1 a\n10.0.0.2 b\n10.0.0.3 c\n";
-        let errors = watch.place("m", map, Lang::En).unwrap_err();
+        let errors = watch.place("m", map).unwrap_err();
         assert!(Error::listed(errors).to_string().contains("m: fd00::3:26379 has no line"));
-        watch.place("m", &format!("{map}fd00::3:26379 d\n"), Lang::En).unwrap();
+        watch.place("m", &format!("{map}fd00::3:26379 d\n")).unwrap();
         assert_eq!(watch.processes[5].instance.known_host(), Some("d"));
     }
 

@@ -1,7 +1,7 @@
 //! Checks a console line before it runs, so that a typo or a fault that cannot apply is reported
 //! instead of being dropped silently.
 
-use engine::base::{Bilingual, Error, Lang, Localized, error, localized, text};
+use engine::base::{Bilingual, Error, Localized, error, localized, text};
 use engine::params::{mistyped, nearest};
 use engine::redis::server::command::{self, COMMANDS};
 use engine::redis::server::commands::absent::is_unsupported;
@@ -62,11 +62,7 @@ pub struct CheckedActions {
 ///
 /// # Errors
 /// If a fault cannot have its result, such as pausing a dead node. No action should run then.
-pub fn check_faults(
-    world: &World,
-    actions: Vec<Action>,
-    lang: Lang,
-) -> Result<CheckedActions, Error> {
+pub fn check_faults(world: &World, actions: Vec<Action>) -> Result<CheckedActions, Error> {
     let mut checked = CheckedActions::default();
     for action in actions {
         match &action {
@@ -76,7 +72,7 @@ pub fn check_faults(
         }
         match why_no_effect(world, &action) {
             None => checked.actions.push(action),
-            Some(NoEffect::Needless(why)) => checked.needless.push(why.get(lang).into()),
+            Some(NoEffect::Needless(why)) => checked.needless.push(why.get().into()),
             Some(NoEffect::Impossible(why)) => return Err(Error::new(why)),
         }
     }

@@ -1,7 +1,7 @@
 //! The console's file commands: checks the arguments of `cp` and `rm`, and runs `ls`.
 
 use super::find_node;
-use engine::base::{Bilingual, Error, Id, Lang, error, localized, tr};
+use engine::base::{Bilingual, Error, Id, error, localized, tr};
 use engine::redis::File;
 use engine::trace::HostId;
 use engine::world::files::AOF_DIR;
@@ -90,22 +90,22 @@ fn check_kinds(world: &World, from: &str, to: &str) -> Result<(), Error> {
 }
 
 /// Runs the line if it is an `ls` command, and returns its output or its error.
-pub fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<String>, Error>> {
+pub fn list(line: &str, world: &World) -> Option<Result<Vec<String>, Error>> {
     let mut words = line.split_whitespace();
     if words.next() != Some("ls") {
         return None;
     }
     let place = words.find(|word| !word.starts_with('-')).unwrap_or("/");
-    Some(list_place(place, world, lang))
+    Some(list_place(place, world))
 }
 
 /// Lists the user's files under a path, or the files of a node.
-fn list_place(place: &str, world: &World, lang: Lang) -> Result<Vec<String>, Error> {
+fn list_place(place: &str, world: &World) -> Result<Vec<String>, Error> {
     let mut lines = Vec::new();
     if place.starts_with('/') {
         for (path, file) in &world.files {
             if place == "/" || path.starts_with(place) {
-                lines.push(describe(path, Some(file), lang));
+                lines.push(describe(path, Some(file)));
             }
         }
     } else {
@@ -113,28 +113,27 @@ fn list_place(place: &str, world: &World, lang: Lang) -> Result<Vec<String>, Err
         let node = world.names.host_name(HostId::new(node));
         for name in NODE_FILES.map(|file| format!("{node}:{file}")) {
             if world.has_file(&name) {
-                lines.push(describe(&name, world.file(&name).as_ref(), lang));
+                lines.push(describe(&name, world.file(&name).as_ref()));
             }
         }
     }
     if lines.is_empty() && place == "/" {
         lines.push(tr!(
-            lang,
             "(you have no files yet; `ls n1` lists those of a node)",
             "（你还没有文件；`ls n1` 可以列出节点的文件）"
         ));
     } else if lines.is_empty() {
-        lines.push(localized("(no files)", "（没有文件）").get(lang).into());
+        lines.push(localized("(no files)", "（没有文件）").get().into());
     }
     Ok(lines)
 }
 
-fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {
+fn describe(name: &str, file: Option<&File>) -> String {
     let Some(File::Rdb(rdb)) = file else { return name.to_string() };
     let (keys, _) = rdb.data.keys_and_bytes();
     if keys == 1 {
-        tr!(lang, "{name}  (1 key)", "{name}  （1 个键）")
+        tr!("{name}  (1 key)", "{name}  （1 个键）")
     } else {
-        tr!(lang, "{name}  ({keys} keys)", "{name}  （{keys} 个键）")
+        tr!("{name}  ({keys} keys)", "{name}  （{keys} 个键）")
     }
 }

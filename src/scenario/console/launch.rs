@@ -6,7 +6,7 @@
 use toml::Table;
 
 use crate::{Directives, Scenario, Source, console, document::Document};
-use engine::base::{Error, Lang, error, tr};
+use engine::base::{Error, error, tr};
 use engine::params::{Config, Source as DirectiveSource};
 use engine::world::plan::{NodeSpec, Plan};
 
@@ -269,12 +269,12 @@ impl NewNode {
     }
 
     /// Says what the node is, and how to put it to use.
-    pub fn greeting(&self, plan: &Plan, lang: Lang) -> String {
+    pub fn greeting(&self, plan: &Plan) -> String {
         let name = &self.name;
         let first = first_of_kind(plan, self.launch.kind).map_or("", |node| &node.name);
-        let what = tr!(lang, "{name} is configured like {first}.", "{name} 的配置沿用 {first}。");
+        let what = tr!("{name} is configured like {first}.", "{name} 的配置沿用 {first}。");
         match self.line_to_join(first, plan) {
-            Some(next) => tr!(lang, "{what} To add it: {next}", "{what}让它加入：{next}"),
+            Some(next) => tr!("{what} To add it: {next}", "{what}让它加入：{next}"),
             None => what,
         }
     }

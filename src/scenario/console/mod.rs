@@ -28,7 +28,7 @@ pub(crate) mod verb_line;
 pub use completion::{complete, completions};
 
 use self::{shell_line::ShellLine, verb_line::VerbLine};
-use crate::{lesson::Lang, typed};
+use crate::typed;
 use engine::base::{Error, Localized, error, localized};
 use engine::resp::split_args;
 use engine::world::plan::{Action, NodeSpec, Plan};
@@ -140,7 +140,7 @@ pub const VERBS: &[Verb] = verbs! {
 };
 
 /// Returns the lines that `help` prints. The faults come first.
-pub fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
+pub fn help(is_cluster: bool) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
     let absent: &[&str] = if is_cluster { &["redis-sentinel"] } else { &["slot"] };
     let verbs = VERBS.iter().filter(|verb| !absent.contains(&verb.word));
@@ -148,7 +148,7 @@ pub fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let redis_cli = VERBS.iter().position(|verb| verb.word == "redis-cli").unwrap_or(rows.len());
     rows.insert(redis_cli, ("NODE> COMMAND".into(), any));
     let width = rows.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
-    rows.iter().map(|(form, what)| format!("{form:<width$}  {}", what.get(lang))).collect()
+    rows.iter().map(|(form, what)| format!("{form:<width$}  {}", what.get())).collect()
 }
 
 /// Splits `7003> PING` into the node and the command.
@@ -287,6 +287,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+    use engine::base::Lang;
 
     fn plan() -> std::sync::Arc<Plan> {
         let s = crate::load(Path::new("@/cluster/chapter-cluster.toml"));

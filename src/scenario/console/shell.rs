@@ -1,7 +1,7 @@
 //! Answers for what a tutorial types into a shell, where the console needs another line.
 
 use super::{MAX_LISTED_NODES, launch::new_server_line};
-use engine::base::{Bilingual, Error, Lang, error, text, tr};
+use engine::base::{Bilingual, Error, error, text, tr};
 use engine::params::any_directive;
 use engine::redis::server::command;
 use engine::redis::tools::cli::{CommandLine, Operation};
@@ -159,22 +159,16 @@ pub fn is_node_id(word: &str) -> bool {
 }
 
 /// Says what a tutorial assumes and this deployment lacks, after a command has got this output.
-pub fn hint_after_failure(
-    action: &Action,
-    output: &str,
-    plan: &Plan,
-    lang: Lang,
-) -> Option<String> {
+pub fn hint_after_failure(action: &Action, output: &str, plan: &Plan) -> Option<String> {
     let (Action::Command { words, .. } | Action::RedisCli { words, .. }) = action else {
         return None;
     };
     let node = &plan.nodes[0].name;
     if output.contains("No such master with that name") {
         let master = &plan.nodes.iter().find_map(|it| it.sentinel.as_ref()?.masters.first())?.name;
-        Some(tr!(lang, "(the master is named {master} here)", "（这里的主节点名叫 {master}）"))
+        Some(tr!("(the master is named {master} here)", "（这里的主节点名叫 {master}）"))
     } else if output.contains("DEBUG command not allowed") {
         Some(tr!(
-            lang,
             "(the sandboxes allow DEBUG; here, type `kill {node}` or `busy {node} 30s`)",
             "（沙盒允许 DEBUG；在这里请输入 `kill {node}` 或 `busy {node} 30s`）"
         ))
@@ -182,26 +176,24 @@ pub fn hint_after_failure(
         && UNKNOWN_ID.iter().any(|it| output.contains(it))
     {
         Some(tr!(
-            lang,
             "(each cluster has its own ids; a node's name, such as {node}, works as its id)",
             "（每个集群的节点 ID 都不同；节点名（例如 {node}）可以代替 ID）"
         ))
     } else if matches!(action, Action::RedisCli { .. }) {
-        hint_on_nodes(words, plan, lang)
+        hint_on_nodes(words, plan)
     } else {
         None
     }
 }
 
 /// Says which nodes there are, or how to get a new one.
-fn hint_on_nodes(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
+fn hint_on_nodes(words: &[String], plan: &Plan) -> Option<String> {
     let is_deployed = |at| plan.nodes.iter().any(|it| it.listens_at(at) && it.start.is_by_itself());
     let is_formed = plan.formation != Formation::None;
     let line = new_server_line(plan);
     match CommandLine::parse(words).ok()?.operation {
         Operation::Create { nodes } if is_formed && nodes.iter().any(|at| is_deployed(*at)) => {
             Some(tr!(
-                lang,
                 "(this cluster has been created already; to grow it, begin with: {line})",
                 "（这个集群已经创建好了；要扩容，请先输入：{line}）"
             ))
@@ -209,13 +201,12 @@ fn hint_on_nodes(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
         Operation::AddNode { new, .. } if !plan.nodes.iter().any(|it| it.listens_at(new)) => {
             let port = new.port;
             Some(tr!(
-                lang,
                 "(start the node first: redis-server --port {port} --cluster-enabled yes)",
                 "（请先启动节点：redis-server --port {port} --cluster-enabled yes）"
             ))
         }
         Operation::Command(call) if !plan.nodes.iter().any(|it| it.conf.port == call.addr.port) => {
-            Some(format!("({})", nobody_listens(plan, &call.addr.to_string()).get(lang)))
+            Some(format!("({})", nobody_listens(plan, &call.addr.to_string()).get()))
         }
         _ => None,
     }

@@ -99,26 +99,26 @@ pub fn short(action: &Action) -> String {
 }
 
 /// Like [`short`], but faults are translated. Commands stay as they were typed.
-pub fn short_in(action: &Action, lang: Lang) -> String {
-    match lang {
+pub fn localized_short(action: &Action) -> String {
+    match Lang::current() {
         Lang::En => short(action),
         Lang::Zh => short_in_chinese(action),
     }
 }
 
 /// Names the actions of one moment, such as `kill n1 n2`. Of many, it names the first.
-pub fn short_together(actions: &[&Action], lang: Lang) -> String {
+pub fn short_together(actions: &[&Action]) -> String {
     const MAX_NAMED: usize = 3;
     let first = actions[0];
     let is_alike =
         |it: &&Action| first.node().is_some_and(|node| it.at_node(node.into()) == *first);
     if actions.len() > MAX_NAMED {
-        format!("{} +{}", short_in(first, lang), actions.len() - 1)
+        format!("{} +{}", localized_short(first), actions.len() - 1)
     } else if actions.iter().all(is_alike) {
         let nodes = Vec::from_iter(actions.iter().filter_map(|action| action.node()));
-        short_in(&first.at_node(nodes.join(" ")), lang)
+        localized_short(&first.at_node(nodes.join(" ")))
     } else {
-        Vec::from_iter(actions.iter().map(|action| short_in(action, lang))).join(", ")
+        Vec::from_iter(actions.iter().map(|action| localized_short(action))).join(", ")
     }
 }
 
@@ -159,10 +159,10 @@ fn short_in_chinese(action: &Action) -> String {
 
 /// Names a branch after its first actions, which happen `at` microseconds after the deployment was
 /// formed.
-pub fn branch_name(first: &[&Action], at: i64, lang: Lang) -> String {
-    let action = short_together(first, lang);
+pub fn branch_name(first: &[&Action], at: i64) -> String {
+    let action = short_together(first);
     let time = seconds(at, 3);
-    tr!(lang, "{action} at {time} s", "{action}（{time} s）")
+    tr!("{action} at {time} s", "{action}（{time} s）")
 }
 
 /// Returns whether an action can change the run. Read-only commands cannot.

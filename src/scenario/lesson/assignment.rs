@@ -36,7 +36,7 @@ impl Assignment {
         let mut exercise = pool.exercise_with(&faults);
         for report in faults.iter().flat_map(|fault| &fault.report) {
             let task = &exercise.task;
-            exercise.task = Text::of(|lang| format!("{}\n\n{}", task.get(lang), report.get(lang)));
+            exercise.task = Text::of(|| format!("{}\n\n{}", task.get(), report.get()));
         }
         let plan = exercise.plan(pool.deployment.as_deref().unwrap_or(plan));
         Assignment { exercise, faults, plan, seed }
@@ -103,9 +103,8 @@ impl Assignment {
             return None;
         }
         let deadline = deadline.rounded();
-        Some(Text::of(|lang| {
+        Some(Text::of(|| {
             tr!(
-                lang,
                 "Meet the goals without your commands after {deadline}",
                 "请不要依靠 {deadline} 之后的命令来达成目标"
             )
@@ -115,7 +114,7 @@ impl Assignment {
     fn harm(&self, run: &EndedRun, now: Dur) -> Option<Text> {
         let solution = self.run(&self.exercise.solution, now, []);
         let harm = needless_harm(run, &solution, &self.run(&[], now, []))?;
-        Some(Text::of(|lang| harm.get(lang).into()))
+        Some(Text::of(|| harm.get().into()))
     }
 
     fn own_goals(&self) -> impl Iterator<Item = &Goal> {
@@ -213,9 +212,8 @@ fn unsimulated_setting(answer: &[Step]) -> Option<Text> {
     let requests = answer.iter().filter_map(|step| step.action.request());
     let setting = requests.filter_map(ignored_in_command).flat_map(|(_, all)| all).next()?;
     let name = &setting.name;
-    Some(Text::of(|lang| {
+    Some(Text::of(|| {
         tr!(
-            lang,
             "Start over, and do without `{name}`, whose effect is not simulated",
             "请重新开始，不要用 `{name}`，它的效果没有模拟"
         )

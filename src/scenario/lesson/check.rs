@@ -3,10 +3,10 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
+use super::Lesson;
 use super::assignment::Assignment;
 use super::goal::{GoalResult, all_met, repaired_faults};
 use super::staging::{Bug, Dial, Reading};
-use super::{Lang, Lesson};
 use crate::Scenario;
 use engine::base::{Dur, tr};
 use engine::check::run_for_people;
@@ -38,13 +38,12 @@ impl Checks {
 }
 
 /// Runs the lesson, each value of its dial, each version of its scripts, and its exercise.
-pub fn verify(scenario: &Scenario, lesson: &Lesson, lang: Lang) -> Checks {
+pub fn verify(scenario: &Scenario, lesson: &Lesson) -> Checks {
     let mut checks = Checks::default();
     verify_run(&mut checks, scenario);
     let truths = lesson.truths(&scenario.plan, scenario.seed);
     for (prediction, truth) in lesson.predictions.iter().zip(truths) {
-        let text =
-            format!("{} -> {}", prediction.question.get(lang), prediction.answer_text(truth, lang));
+        let text = format!("{} -> {}", prediction.question.get(), prediction.answer_text(truth));
         checks.add(truth.is_some(), text);
     }
     if let Some(dial) = &lesson.dial {
@@ -54,9 +53,9 @@ pub fn verify(scenario: &Scenario, lesson: &Lesson, lang: Lang) -> Checks {
         verify_bug(&mut checks, scenario, bug, i + 1);
     }
     let assignment = Assignment::new(lesson, &scenario.plan, scenario.seed);
-    verify_assignment(&mut checks, &assignment, lang);
+    verify_assignment(&mut checks, &assignment);
     if lesson.draws_incident() {
-        verify_faults(&mut checks, scenario, lesson, lang);
+        verify_faults(&mut checks, scenario, lesson);
     }
     checks
 }
@@ -89,7 +88,7 @@ fn verify_bug(checks: &mut Checks, scenario: &Scenario, bug: &Bug, number: usize
 
 /// Checks for each fault, in the first incident that has it, that the incident can be solved, and
 /// that the fault stays unless it is repaired.
-fn verify_faults(checks: &mut Checks, scenario: &Scenario, lesson: &Lesson, lang: Lang) {
+fn verify_faults(checks: &mut Checks, scenario: &Scenario, lesson: &Lesson) {
     let mut seen = BTreeSet::new();
     for seed in 1..=SEEDS_TO_SEARCH {
         let assignment = Assignment::new(lesson, &scenario.plan, seed);
@@ -99,7 +98,7 @@ fn verify_faults(checks: &mut Checks, scenario: &Scenario, lesson: &Lesson, lang
             if !seen.insert(fault.id) {
                 continue;
             }
-            let what = fault.cause.get(lang);
+            let what = fault.cause.get();
             checks.add(
                 *is_solved,
                 tr!("seed {seed} is solved: {what}", "种子 {seed} 可以解决：{what}"),
@@ -118,7 +117,7 @@ fn needs_own_repair(assignment: &Assignment, fault: usize) -> bool {
     !repaired_faults(&assignment.check_goals(&others, Dur::ZERO)).contains(&fault)
 }
 
-fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {
+fn verify_assignment(checks: &mut Checks, assignment: &Assignment) {
     let unsolved = assignment.check(&[], Dur::ZERO);
     checks.add(
         !all_met(&unsolved),
@@ -132,7 +131,7 @@ fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {
         );
     }
     for met in assignment.check(&assignment.exercise.solution, Dur::ZERO) {
-        let text = tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang));
+        let text = tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get());
         checks.add(met.ok, text);
     }
 }
@@ -182,10 +181,10 @@ fn verify_reading(checks: &mut Checks, dial: &Dial, reading: &Reading, values: &
     let mut all = Vec::new();
     for (notch, value) in dial.notches.iter().zip(values) {
         let number = value.map_or(tr!("none", "无"), |number| number.to_string());
-        all.push(format!("{} -> {number}", notch.label.get(Lang::current())));
+        all.push(format!("{} -> {number}", notch.label.get()));
     }
     let all = all.join(", ");
-    let label = reading.label.get(Lang::current());
+    let label = reading.label.get();
     let changes = values.iter().any(|value| *value != values[dial.start]);
     let text = if changes {
         tr!("dial changes {label}: {all}", "旋钮会改变“{label}”：{all}")

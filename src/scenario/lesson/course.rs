@@ -1,6 +1,6 @@
 //! The built-in lessons as a course: the sections of the textbook chapter, and a core path.
 
-use engine::base::{Lang, Localized, localized, tr};
+use engine::base::{Localized, localized, tr};
 
 /// The number of the first lesson of each section, and its heading.
 const SECTIONS: [(u32, Localized); 7] = [
@@ -74,11 +74,10 @@ pub fn next_core(lesson: u32) -> Option<u32> {
 }
 
 /// Returns the line that explains [`CORE_SIGN`].
-pub fn core_legend(lang: Lang) -> String {
+pub fn core_legend() -> String {
     let count = CORE.len();
     let minutes = count * MINUTES_PER_LESSON;
     tr!(
-        lang,
         "{CORE_SIGN} the core path: {count} lessons, about {minutes} minutes",
         "{CORE_SIGN} 核心路线：{count} 节课，约 {minutes} 分钟"
     )

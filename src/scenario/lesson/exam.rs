@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Answer, Exercise, Lang, Lesson, Measure, Prediction};
+use super::{Answer, Exercise, Lesson, Measure, Prediction};
 use engine::base::{Dur, Rng, SimTime};
 use engine::check::ledger::Book;
 use engine::check::{Expect, Expectation, Monitor, Verdict, Wording, advance, form, judge_in};
@@ -94,7 +94,7 @@ impl Prediction {
     pub fn truth(&self, world: &World, book: &Book) -> Option<Truth> {
         match &self.answer {
             Answer::Choice(choices) => {
-                let is_true = |expect| holds(world, book, self.until, expect, Lang::En).ok;
+                let is_true = |expect| holds(world, book, self.until, expect).ok;
                 let mut right =
                     (0..choices.len()).filter(|&i| choices[i].expect.iter().all(is_true));
                 let first = right.next()?;
@@ -164,11 +164,6 @@ impl Exercise {
     }
 }
 
-pub(super) fn holds(world: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
-    judge_in(
-        world,
-        book,
-        &Expectation { at, line: 0, expect: expect.clone() },
-        Wording::People(lang),
-    )
+pub(super) fn holds(world: &World, book: &Book, at: Dur, expect: &Expect) -> Verdict {
+    judge_in(world, book, &Expectation { at, line: 0, expect: expect.clone() }, Wording::People)
 }

@@ -90,12 +90,10 @@ impl GoalResult {
     /// Returns the result of the goal to repair `all` faults of an incident.
     pub(super) fn of_repairs(at: Dur, repaired: Vec<usize>, all: usize) -> GoalResult {
         let count = repaired.len();
-        let text = Text::of(|lang| {
-            tr!(lang, "{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处")
-        });
-        let todo = Text::of(|lang| {
+        let text =
+            Text::of(|| tr!("{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处"));
+        let todo = Text::of(|| {
             tr!(
-                lang,
                 "Repair all {all} faults (so far: {count})",
                 "请修复全部 {all} 处故障（目前修复了 {count} 处）"
             )
@@ -112,15 +110,14 @@ impl GoalResult {
     /// Returns the result of the check for needless harm, given the harm that was found.
     pub(super) fn of_harm(at: Dur, harm: Option<Text>) -> GoalResult {
         let ok = harm.is_none();
-        let text = harm.unwrap_or_else(|| {
-            Text::of(|lang| tr!(lang, "Nothing else was broken", "没有造成其他问题"))
-        });
+        let text =
+            harm.unwrap_or_else(|| Text::of(|| tr!("Nothing else was broken", "没有造成其他问题")));
         GoalResult { ok, at, text, is_about_harm: true, ..GoalResult::default() }
     }
 
-    pub fn verdict(&self, lang: Lang) -> Verdict {
-        let text = self.text.get(lang).into();
-        Verdict { at: self.at, line: 0, text, ok: self.ok, seen: self.seen.get(lang).into() }
+    pub fn verdict(&self) -> Verdict {
+        let text = self.text.get().into();
+        Verdict { at: self.at, line: 0, text, ok: self.ok, seen: self.seen.get().into() }
     }
 }
 
@@ -157,13 +154,13 @@ impl Goal {
         let at = world.now().since(world.formed_at.unwrap_or_default());
         let mut number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
-        let ok = self.expect.iter().all(|expect| holds(world, book, at, expect, Lang::En).ok)
+        let ok = self.expect.iter().all(|expect| holds(world, book, at, expect).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.was_sent(world))
             && (self.replied.is_empty() || was_replied(world, &self.replied))
             && self.asks.as_ref().is_none_or(|asks| asks.holds(world))
             && self.prints.as_ref().is_none_or(was_printed);
-        let fails = |expect: &&Expect| !holds(world, book, at, expect, Lang::En).ok;
+        let fails = |expect: &&Expect| !holds(world, book, at, expect).ok;
         let failed = Vec::from_iter(self.expect.iter().filter(fails));
         // A number that is as it should be does not say why the goal is missed.
         let is_misleading = |(measure, n): &mut (Measure, u64)| {
@@ -176,8 +173,8 @@ impl Goal {
             if has_dropped_number && self.todo.is_none() { None } else { self.text.as_ref() };
         let (text, seen) = match (own_text, failed.first().copied().or(self.expect.first())) {
             (None, Some(expect)) => {
-                let en = holds(world, book, at, expect, Lang::En);
-                let zh = holds(world, book, at, expect, Lang::Zh);
+                let en = Lang::En.scope(|| holds(world, book, at, expect));
+                let zh = Lang::Zh.scope(|| holds(world, book, at, expect));
                 (Text { en: en.text, zh: zh.text }, Text { en: en.seen, zh: zh.seen })
             }
             (own, _) => (own.cloned().unwrap_or_default(), Text::default()),

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::base::{Bilingual, Dur, Lang, SimTime, text, tr};
+use engine::base::{Bilingual, Dur, SimTime, text, tr};
 use engine::check::Book;
 use engine::check::ledger::{Cause, Writes};
 use engine::check::recovery::RunLength;
@@ -155,7 +155,7 @@ fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<Bilingual> {
         let other = left.difference(&allowed).filter(|it| it.is_like(trouble)).count();
         let unused = asked_for.difference(&left).filter(|it| it.is_like(trouble)).count();
         if unused == 0 {
-            let what = Bilingual::new(|| trouble.clause(&answer.world, Lang::current()));
+            let what = Bilingual::new(|| trouble.clause(&answer.world));
             return Some(text!(
                 "{what}, which the task does not ask for.",
                 "{what}，题目没有这样要求。"
@@ -376,23 +376,21 @@ fn replicas_in_sync(world: &World) -> usize {
 }
 
 impl Trouble {
-    fn clause(self, world: &World, lang: Lang) -> String {
+    fn clause(self, world: &World) -> String {
         let name = |host| world.names.host_name(host);
         match self {
-            Trouble::Down(node) => tr!(lang, "You left {} down", "你让 {} 停机了", name(node)),
-            Trouble::Frozen(node) => tr!(lang, "You left {} frozen", "你让 {} 卡住了", name(node)),
+            Trouble::Down(node) => tr!("You left {} down", "你让 {} 停机了", name(node)),
+            Trouble::Frozen(node) => tr!("You left {} frozen", "你让 {} 卡住了", name(node)),
             Trouble::Impaired(node) => {
-                tr!(lang, "You left {} with a fault", "你给 {} 留下了故障", name(node))
+                tr!("You left {} with a fault", "你给 {} 留下了故障", name(node))
             }
             Trouble::Cut(a, b) => tr!(
-                lang,
                 "You left the link between {} and {} cut",
                 "你切断了 {} 和 {} 之间的网络",
                 name(a),
                 name(b)
             ),
             Trouble::Slow(a, b) => tr!(
-                lang,
                 "You left the link between {} and {} slow",
                 "你拖慢了 {} 和 {} 之间的网络",
                 name(a),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::exam::holds;
-use super::{Lang, Measure, TimeUnit};
+use super::{Measure, TimeUnit};
 use engine::base::{Dur, SimTime};
 use engine::check::Writes;
 use engine::check::expect::{SlotsWanted, WriteCount};
@@ -53,7 +53,7 @@ impl Measure {
             Measure::Nodes(role) => {
                 let has_role = |node: &&NodeSpec| {
                     let expect = Expect::Role { node: node.name.clone(), role: role.clone() };
-                    node.sentinel.is_none() && holds(world, book, Dur::ZERO, &expect, Lang::En).ok
+                    node.sentinel.is_none() && holds(world, book, Dur::ZERO, &expect).ok
                 };
                 Some(world.plan.nodes.iter().filter(has_role).count() as u64)
             }

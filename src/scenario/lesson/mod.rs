@@ -37,7 +37,7 @@ use incident::Pool;
 use pointer::Pointer;
 pub use shown::Shown;
 use staging::{Bug, Dial, Keys, Mistake};
-pub use text::{Lang, Text};
+pub use text::Text;
 
 pub const DIAL: Localized = localized("Turn the dial", "调一调");
 pub const BUG: Localized = localized("Spot the bug", "找出 bug");
@@ -84,10 +84,10 @@ impl Lesson {
 
 impl Prediction {
     /// Formats the correct answer to a prediction.
-    pub fn answer_text(&self, truth: Option<Truth>, lang: Lang) -> String {
+    pub fn answer_text(&self, truth: Option<Truth>) -> String {
         match (&self.answer, truth) {
             (Answer::Choice(choices), Some(Truth::Choice(i))) if i < choices.len() => {
-                choices[i].text.get(lang).to_string()
+                choices[i].text.get().to_string()
             }
             (Answer::Number { .. }, Some(Truth::Number(n))) => n.to_string(),
             _ => "?".into(),
@@ -96,22 +96,22 @@ impl Prediction {
 }
 
 /// Appends a section of the textbook to a title, if there is one.
-pub fn with_section(title: &str, section: &str, lang: Lang) -> String {
+pub fn with_section(title: &str, section: &str) -> String {
     if section.is_empty() {
         return title.into();
     }
-    tr!(lang, "{title} (§{section})", "{title}（§{section}）")
+    tr!("{title} (§{section})", "{title}（§{section}）")
 }
 
 impl Measure {
     /// Formats a number with the unit of this measure.
-    pub fn with_unit(&self, n: &dyn std::fmt::Display, lang: Lang) -> String {
+    pub fn with_unit(&self, n: &dyn std::fmt::Display) -> String {
         match self {
             Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
-                tr!(lang, "{n} s", "{n} 秒")
+                tr!("{n} s", "{n} 秒")
             }
             Measure::Between { unit: TimeUnit::Milliseconds, .. } => {
-                tr!(lang, "{n} ms", "{n} 毫秒")
+                tr!("{n} ms", "{n} 毫秒")
             }
             _ => n.to_string(),
         }

@@ -9,7 +9,7 @@ use super::pointer::Pointer;
 use super::{Measure, Text, TimeUnit};
 use crate::vary::{Setting, vary};
 use crate::{Directives, Source};
-use engine::base::{Dur, Error, Lang, localized};
+use engine::base::{Dur, Error, localized};
 use engine::check::Book;
 use engine::service::Availability;
 use engine::world::World;
@@ -198,17 +198,17 @@ impl Reading {
     }
 
     /// Formats the result of a run.
-    pub fn text(&self, number: Option<u64>, lang: Lang) -> String {
+    pub fn text(&self, number: Option<u64>) -> String {
         match (number, &self.quantity, &self.none) {
             (
                 Some(n),
                 Quantity::Number(Measure::Between { unit: TimeUnit::Milliseconds, .. }),
                 _,
             ) => Dur::ms(n).rounded(),
-            (Some(n), Quantity::Number(measure), _) => measure.with_unit(&n, lang),
+            (Some(n), Quantity::Number(measure), _) => measure.with_unit(&n),
             (Some(n), Quantity::Outage, _) => Dur(n).rounded(),
-            (None, _, Some(none)) => none.get(lang).into(),
-            (None, _, None) => localized("did not happen", "没有发生").get(lang).into(),
+            (None, _, Some(none)) => none.get().into(),
+            (None, _, None) => localized("did not happen", "没有发生").get().into(),
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Strings that exist in every supported language.
 
-use engine::base::Dur;
-pub use engine::base::Lang;
+use engine::base::{Dur, Lang};
 
 /// A string in every supported language.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,12 +16,12 @@ impl Text {
     }
 
     /// Returns the text that `make` gives for each language.
-    pub(crate) fn of(make: impl Fn(Lang) -> String) -> Text {
-        Text { en: make(Lang::En), zh: make(Lang::Zh) }
+    pub(crate) fn of(make: impl Fn() -> String) -> Text {
+        Text { en: Lang::En.scope(&make), zh: Lang::Zh.scope(&make) }
     }
 
-    pub fn get(&self, lang: Lang) -> &str {
-        match lang {
+    pub fn get(&self) -> &str {
+        match Lang::current() {
             Lang::En => &self.en,
             Lang::Zh => &self.zh,
         }

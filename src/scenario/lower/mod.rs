@@ -52,7 +52,6 @@ use self::top_level::RunOptions;
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::secrets::without_secrets_for_errors;
 use super::{Directives, MAX_BYTES, Question, Scenario, Source, lookalikes, read::read, schema};
-use engine::base::Lang;
 use engine::check::{Expectation, Script};
 use engine::params::Declared;
 use engine::params::Unmodelled;
@@ -231,7 +230,7 @@ impl Lower {
             notes: std::mem::take(&mut self.notes),
             oracle: options.oracle,
         };
-        scenario.notes.extend(scenario.model_warning(Lang::current()));
+        scenario.notes.extend(scenario.model_warning());
         Some(scenario)
     }
 

@@ -68,9 +68,10 @@ impl Run {
         }
         if let Some(title) = document.file.get_mut("title") {
             let additions = self.additions();
-            change_text(title, Lang::En, &|title, lang| match &additions[..] {
+            let _language = Lang::En.enter();
+            change_text(title, &|title| match &additions[..] {
                 [] => title.into(),
-                actions => format!("{title} + {}", steps::short_together(actions, lang)),
+                actions => format!("{title} + {}", steps::short_together(actions)),
             });
         }
         let first_change = self.actions.iter().find(|(_, action)| steps::changes(action));
@@ -133,28 +134,28 @@ fn with_steps(text: &str, plan: &Plan, actions: &[(Dur, Action)]) -> String {
 
 /// Says that the captions and answers from this time on tell of another run.
 fn mark_narration(document: &mut Document, from: Dur) {
-    let mark = |text: &str, lang| {
-        let mark = tr!(lang, "In the original run: ", "在原来的运行中：");
+    let mark = |text: &str| {
+        let mark = tr!("In the original run: ", "在原来的运行中：");
         if text.starts_with(&mark) { text.into() } else { mark + text.trim() }
     };
     let is_later = |step: &&mut Table| time_of(step).is_none_or(|at| at >= from);
     for step in document.tables("step").filter(is_later) {
         if let Some(caption) = step.get_mut("say") {
-            change_text(caption, Lang::current(), &mark);
+            change_text(caption, &mark);
         }
         if let Some(answer) = step.get_mut("ask").and_then(|ask| ask.get_mut("answer")) {
-            change_text(answer, Lang::current(), &mark);
+            change_text(answer, &mark);
         }
     }
 }
 
-/// Changes a text in `lang`, or each text of a table of languages.
-fn change_text(value: &mut Value, lang: Lang, change: &dyn Fn(&str, Lang) -> String) {
+/// Changes a text, or each text of a table of languages in its own language.
+fn change_text(value: &mut Value, change: &dyn Fn(&str) -> String) {
     match value {
-        Value::String(text) => *text = change(text, lang),
+        Value::String(text) => *text = change(text),
         Value::Table(texts) => {
             for (name, text) in texts {
-                change_text(text, Lang::of(name).unwrap_or(lang), change);
+                Lang::of(name).unwrap_or(Lang::current()).scope(|| change_text(text, change));
             }
         }
         _ => {}

@@ -120,7 +120,7 @@ pub(super) fn directive_value(value: &str) -> String {
 
 /// Formats one of the plan's strings, with its translation if there is one.
 fn translatable(plan: &Plan, text: &str) -> String {
-    match plan.text_in(text, Lang::Zh) {
+    match Lang::Zh.scope(|| plan.localized_text(text)) {
         zh if zh == text => quoted(text),
         zh => table(&[("en", Some(quoted(text))), ("zh", Some(quoted(zh)))]),
     }

@@ -3,7 +3,7 @@
 use super::{INDENT, Screen, Tone, wrap};
 use crate::files::printable;
 use engine::base::excerpt::MARGIN;
-use engine::base::{Bilingual, Error, Lang, Message, tr};
+use engine::base::{Bilingual, Error, Message, tr};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
@@ -55,7 +55,7 @@ pub fn notice(severity: Severity, error: &Error, screen: Screen) -> String {
 }
 
 fn paragraph(label: &NoticeLabel, text: &Bilingual, screen: Screen) -> Vec<String> {
-    let text = printable(text.get(Lang::current()).trim_end());
+    let text = printable(text.get().trim_end());
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
     let mut lines =
         wrap::wrap_hanging(first, screen.width, &label.text, &INDENT.repeat(label.depth));
@@ -97,6 +97,7 @@ fn paint_excerpt(line: &str, screen: Screen) -> Option<String> {
 mod tests {
     use super::*;
     use crate::report::Styles;
+    use engine::base::Lang;
 
     #[test]
     fn an_error_has_a_label_an_excerpt_and_help() {

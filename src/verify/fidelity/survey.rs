@@ -76,7 +76,6 @@ pub fn survey(
     request: &Request<'_>,
     subjects: &[Subject],
     programs: &[Arc<Executable>],
-    lang: Lang,
     notes_differences: bool,
     job: &Job,
 ) -> Result<Agreement, Error> {
@@ -85,8 +84,7 @@ pub fn survey(
     for subject in subjects {
         let mut results = Vec::new();
         for (program, judge) in programs.iter().zip(&mut judges) {
-            let compared = lang
-                .scope(|| unless_interrupted(|| compare(request, subject, program, judge, job)));
+            let compared = unless_interrupted(|| compare(request, subject, program, judge, job));
             let Some(judgement) = compared.transpose()? else { return Ok(agreement) };
             if !job.advance(1) {
                 return Ok(agreement);

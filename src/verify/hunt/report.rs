@@ -227,10 +227,10 @@ pub(super) fn numbered_steps(plan: &Plan) -> String {
         let when = match &step.trigger {
             None => format!("at {}", step.at.rounded()),
             Some(Trigger { event, by: Dur::ZERO }) => {
-                format!("as soon as {}", event.clause(Lang::En))
+                format!("as soon as {}", Lang::En.scope(|| event.clause()))
             }
             Some(Trigger { event, by }) => {
-                format!("{} after {}", by.rounded(), event.clause(Lang::En))
+                format!("{} after {}", by.rounded(), Lang::En.scope(|| event.clause()))
             }
         };
         let line = format!("{when}, {}", in_words(plan, &step.action));

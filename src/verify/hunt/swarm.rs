@@ -5,7 +5,7 @@
 use super::healing::{ClusterCommand, add_healing};
 use super::{WINDOW, generator::FaultGenerator};
 use engine::base::release::{REDIS_8_4, VALKEY_9_0};
-use engine::base::{Dur, Error, Lang, Rng, error, localized, text};
+use engine::base::{Dur, Error, Rng, error, localized, text};
 use engine::check::invariant::help_with_name;
 use engine::redis::rules::Version;
 use engine::redis::tools::cli::master_range;
@@ -105,7 +105,7 @@ const TIMEOUTS_AFTER_STORY: u64 = 6;
 impl Fault {
     /// Returns the description in the current language.
     pub fn description(&self) -> &'static str {
-        localized(self.doc, self.doc_zh).get(Lang::current())
+        localized(self.doc, self.doc_zh).get()
     }
 
     pub(super) fn is_story(&self) -> bool {

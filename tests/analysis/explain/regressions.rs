@@ -129,6 +129,6 @@ fn a_replica_that_refuses_to_stand_for_election_counts_as_an_attempt() {
     assert_eq!(attempt.winner, None);
     let loser = &attempt.losers[0];
     assert_eq!(names.host_name(loser.host), "n4");
-    let reason = loser.why.text(engine::base::Lang::En);
+    let reason = loser.why.text();
     assert!(reason.starts_with("its data is too old"), "{reason}");
 }

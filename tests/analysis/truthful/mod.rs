@@ -13,7 +13,7 @@ mod outages;
 use std::path::Path;
 use std::process::Command;
 
-use engine::base::{Dur, Lang, Rng};
+use engine::base::{Dur, Rng};
 use engine::trace::Level;
 use learn::PageSession as Session;
 use rayon::prelude::*;
@@ -136,7 +136,7 @@ impl Subject {
 
     fn caption(&self, moment: Dur) -> String {
         let source = learn::source(&self.request).expect("a scenario");
-        let mut session = Session::open(source, None, Lang::En).expect("a scenario");
+        let mut session = Session::open(source, None).expect("a scenario");
         let mut ask = |request: Value| session.ask(&request).expect("a reply");
         while ask(json!({"do": "work", "events": 1000}))["formed"] != true {}
         loop {

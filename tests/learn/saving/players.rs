@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use engine::base::{Dur, Lang};
+use engine::base::Dur;
 use engine::world::time_travel::Timeline;
 use learn::{AnyScreen, Library, Msg, PageSession as Session, update};
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
@@ -57,7 +57,7 @@ impl Terminal {
     pub fn open(source: &Source, seed: Option<u64>) -> Terminal {
         let read = parse("mine", &source.text, &source.dir).unwrap_or_else(|why| panic!("{why}"));
         let scenario = vary(&read.source, &[], Directives::Known).expect("a scenario");
-        let library = Library::new(Lang::En, Theme::new(Depth::Mono), None);
+        let library = Library::new(Theme::new(Depth::Mono), None);
         let mut terminal = Terminal(library.screen(&scenario, seed.unwrap_or(scenario.seed)));
         terminal.send(Msg::Present);
         terminal
@@ -140,7 +140,7 @@ pub struct Page {
 
 impl Page {
     pub fn open(source: Source, seed: Option<u64>) -> Page {
-        let session = Session::open(source, seed, Lang::En).unwrap_or_else(|why| panic!("{why}"));
+        let session = Session::open(source, seed).unwrap_or_else(|why| panic!("{why}"));
         let mut page = Page { session, now: 0 };
         page.form();
         page

@@ -65,7 +65,7 @@ fn follow_plan(user: &mut Visitor) -> (Vec<String>, u64) {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn leads_a_cluster_without_a_majority_back_to_health() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0);
     // n4 misses the writes of the last second.
     user.enter("cut n4 from n1");
@@ -82,7 +82,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn leads_sentinels_without_a_quorum_back_to_health() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.open("sentinel/sandbox").wait(1.0);
     user.enter("kill n1 s1 s2");
     // The timeline says what is missing, and stays until the user asks.
@@ -96,14 +96,15 @@ fn leads_sentinels_without_a_quorum_back_to_health() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn nobody_has_to_ask_once_an_outage_without_a_failover_is_overdue() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).enter("n1> CONFIG SET min-replicas-to-write 2");
     user.wait(5.0).sees_no("Without a repair").until("Without a repair, it does not recover");
 }
 
 #[test]
 fn advice_lasts_until_the_user_does_something_else() {
-    let mut user = Visitor::new(Lang::Zh, (80, 24));
+    let _language = Lang::Zh.enter();
+    let mut user = Visitor::new((80, 24));
     // A wide character is followed by an empty cell.
     let shows = |user: &Visitor, text: &str| user.screen().replace(' ', "").contains(text);
     user.enter("kill n5 n6");
@@ -119,7 +120,7 @@ fn advice_lasts_until_the_user_does_something_else() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn a_step_stays_open_while_its_command_fails() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).enter("kill n1 n2");
     user.wait(7.0).enter("advise").until("┃ ▶ n");
     let screen = user.screen();
@@ -134,14 +135,14 @@ fn a_step_stays_open_while_its_command_fails() {
 
 #[test]
 fn advice_ends_with_esc_or_a_rewind() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
     user.enter("advise").sees(HEALTHY).press(KeyCode::Left).sees_no(HEALTHY);
 }
 
 #[test]
 fn gives_no_advice_in_an_exercise() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("lessons").type_in("19").press(KeyCode::Enter).ctrl('e').until("enter check");
     user.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
 }

@@ -35,7 +35,7 @@ fn answers() -> Answers {
 impl Answer {
     /// Types the lines and asks for a check. Returns the whole attempt unless the card has `words`.
     fn flaw_unless_told(&self, words: &[&str]) -> Option<String> {
-        let mut learner = Learner::new((self.lesson, self.seed), Lang::En);
+        let mut learner = Learner::new((self.lesson, self.seed));
         for line in &self.lines {
             learner.enter(line);
         }
@@ -70,7 +70,7 @@ fn an_answer_that_only_looks_right_is_told_what_remains_to_do() {
 }
 
 fn assignments() -> Vec<(usize, Assignment)> {
-    exercises().into_iter().map(|it| (it.0, Learner::new(it, Lang::En).assignment)).collect()
+    exercises().into_iter().map(|it| (it.0, Learner::new(it).assignment)).collect()
 }
 
 #[test]
@@ -120,8 +120,9 @@ fn each_goal_names_only_what_its_task_does_and_says_what_remains_to_do() {
                 return Some(format!("lesson {lesson}: a goal lacks `goal` or `todo`"));
             };
             for lang in Lang::ALL {
-                let names = [names_in(text.get(lang)), names_in(todo.get(lang))].concat();
-                if let Some(name) = names.iter().find(|it| !exercise.task.get(lang).contains(*it)) {
+                let _language = lang.enter();
+                let names = [names_in(text.get()), names_in(todo.get())].concat();
+                if let Some(name) = names.iter().find(|it| !exercise.task.get().contains(*it)) {
                     return Some(format!("lesson {lesson}, {lang:?}: the task lacks {name}"));
                 }
             }
@@ -132,7 +133,7 @@ fn each_goal_names_only_what_its_task_does_and_says_what_remains_to_do() {
 
 #[test]
 fn nodes_that_one_line_starts_all_reply_to_the_next() {
-    let mut learner = Learner::new((EXAM, Some(1003)), Lang::En);
+    let mut learner = Learner::new((EXAM, Some(1003)));
     for line in ["start n1 n4", "n1> PING", "n4> PING"] {
         learner.enter(line);
     }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use engine::base::{Dur, Lang};
+use engine::base::Dur;
 use learn::progress::{Keeper, Mark, Progress};
 use learn::{AnyScreen, LessonPlayer, Library, Msg, Stage};
 use ratatui::Terminal;
@@ -37,7 +37,7 @@ impl Home {
 
     fn start_with_seed(&self, lesson: &Path, seed: Option<u64>) -> Program {
         let scenario = slotscope::scenario::load(lesson).expect("a lesson");
-        let library = Library::new(Lang::En, Theme::new(Depth::Mono), Some(self.file("lessons")));
+        let library = Library::new(Theme::new(Depth::Mono), Some(self.file("lessons")));
         let AnyScreen::Lesson(player) = library.screen(&scenario, seed.unwrap_or(scenario.seed))
         else {
             panic!("no lesson")

@@ -1,13 +1,12 @@
 //! Challenges, and the review of what would have helped, as a user meets them.
 
-use engine::base::Lang;
 use ratatui::crossterm::event::KeyCode;
 
 use super::session::Visitor;
 
 #[test]
 fn leads_from_the_first_screen_to_a_challenge() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.sees("^G challenges 0/6").sees(":7000").ctrl('g').sees("Challenges: 0 of 6 done");
     user.press(KeyCode::Down).sees("Ask its replica.").sees_no("FAILOVER");
     user.press(KeyCode::Enter).sees("Your goal: Replace a master").sees_no("FAILOVER");
@@ -22,7 +21,7 @@ fn leads_from_the_first_screen_to_a_challenge() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn replays_the_faults_with_a_change_and_returns() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.ctrl('r').sees("There is nothing to review").sees_no("^R");
     user.enter("go 1");
     user.enter("kill n1");
@@ -47,7 +46,7 @@ fn replays_the_faults_with_a_change_and_returns() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn a_client_that_is_stuck_on_a_replica_gets_a_review() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.open("incidents/one-address");
     user.enter("go 12").sees("a replica answered READONLY").sees("^R review");
     user.enter("advise").sees("The servers are healthy, but shop cannot write.");

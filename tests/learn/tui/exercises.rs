@@ -44,10 +44,10 @@ pub struct Learner {
 }
 
 impl Learner {
-    pub fn new((number, seed): Exercise, lang: Lang) -> Learner {
+    pub fn new((number, seed): Exercise) -> Learner {
         let scenario = slotscope::scenario::load(Path::new(&number.to_string())).expect("a lesson");
         let seed = seed.unwrap_or(scenario.seed);
-        let player = LessonPlayer::new(&scenario, seed, lang, Theme::new(Depth::True));
+        let player = LessonPlayer::new(&scenario, seed, Theme::new(Depth::True));
         let player = player.expect("a lesson");
         let assignment = Assignment::new(&player.lesson, &scenario.plan, seed);
         let mut learner = Learner { player, assignment };
@@ -57,7 +57,7 @@ impl Learner {
     }
 
     fn at(exercise: Exercise, clock: Clock) -> Learner {
-        let mut learner = Learner::new(exercise, Lang::En);
+        let mut learner = Learner::new(exercise);
         let pause = learner.assignment.exercise.pause.as_ms();
         let end = learner.assignment.exercise.end.as_ms();
         match clock {
@@ -241,9 +241,9 @@ const PROMISES: [(&str, &str); 10] = [
 /// The lessons whose hints spell out every command.
 const SOLVED_BY_HINTS: [usize; 6] = [1, 10, 11, 12, 15, 18];
 
-fn commands_in(hints: &[Text], lang: Lang) -> Vec<String> {
+fn commands_in(hints: &[Text]) -> Vec<String> {
     let mut commands = Vec::new();
-    for part in hints.iter().flat_map(|hint| code_parts(hint.get(lang))) {
+    for part in hints.iter().flat_map(|hint| code_parts(hint.get())) {
         let is_whole = part.text.contains(' ') || matches!(part.text, "heal" | "ls");
         if part.is_code && is_whole && !NAMES.contains(&part.text) {
             commands.push(part.text.to_string());
@@ -268,7 +268,8 @@ fn each_hint_works_as_printed() {
 /// Types the commands of an exercise's hints. The exam has hints for each fault, and gives them
 /// when the faults before it are repaired.
 fn follow_hints((exercise, fault, lang): (Exercise, usize, Lang)) -> Option<String> {
-    let mut learner = Learner::new(exercise, lang);
+    let _language = lang.enter();
+    let mut learner = Learner::new(exercise);
     let Assignment { exercise: task, faults, .. } = learner.assignment.clone();
     for earlier in faults.iter().take(fault) {
         for line in solution_lines(&earlier.solution, task.pause) {
@@ -277,7 +278,7 @@ fn follow_hints((exercise, fault, lang): (Exercise, usize, Lang)) -> Option<Stri
         learner.enter("sleep 10");
     }
     let hints = faults.get(fault).map_or(&task.hints, |fault| &fault.hints);
-    for command in commands_in(hints, lang) {
+    for command in commands_in(hints) {
         let reply = learner.reply_to(&command);
         if !reply.as_ref().is_some_and(|reply| is_as_promised(exercise, &command, reply)) {
             return Some(format!("{exercise:?} {lang:?} `{command}`: {reply:?}"));
@@ -338,7 +339,7 @@ const FEEDBACK: [(usize, &str, &str, &str); 24] = [
 #[test]
 fn feedback_names_only_what_has_happened() {
     assert_none_wrong(sweep::every(8, FEEDBACK), |(lesson, lines, said, not_said)| {
-        let mut learner = Learner::new((lesson, None), Lang::En);
+        let mut learner = Learner::new((lesson, None));
         for line in lines.split("; ") {
             learner
                 .enter(&line.replace("WAIT_FOR", "SENTINEL SET mymaster down-after-milliseconds"));

@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use engine::base::Dur;
-use engine::base::Lang;
 use learn::progress::{Keeper, Mark, Progress};
 use learn::{AnyScreen, LessonPlayer, Library, Msg, Stage};
 use ratatui::Terminal;
@@ -29,7 +28,7 @@ impl Learner {
         let file = dir.path().join("small.toml");
         std::fs::write(&file, text).expect("written");
         let scenario = slotscope::scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
-        let library = Library::new(Lang::En, Theme::new(Depth::True), None);
+        let library = Library::new(Theme::new(Depth::True), None);
         let AnyScreen::Lesson(mut player) = library.screen(&scenario, scenario.seed) else {
             panic!("no lesson")
         };
@@ -41,7 +40,7 @@ impl Learner {
 
     pub fn built_in(number: &str) -> Learner {
         let scenario = slotscope::scenario::load(Path::new(number)).expect("a lesson");
-        let player = LessonPlayer::new(&scenario, scenario.seed, Lang::En, Theme::new(Depth::True));
+        let player = LessonPlayer::new(&scenario, scenario.seed, Theme::new(Depth::True));
         let mut learner = Learner { player: player.expect("a lesson") };
         learner.send(Msg::Present);
         learner

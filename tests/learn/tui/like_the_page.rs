@@ -1,6 +1,5 @@
 //! The terminal and the page take the same lines.
 
-use engine::base::Lang;
 use learn::{PageSession as Session, source};
 use serde_json::{Value, json};
 use slotscope::tui::Model;
@@ -19,7 +18,7 @@ struct Both {
 impl Both {
     fn open(name: &str) -> Both {
         let source = source(&json!({"name": name})).expect("a sandbox");
-        let mut page = Session::open(source, None, Lang::En).expect("a scenario");
+        let mut page = Session::open(source, None).expect("a scenario");
         while page.ask(&json!({"do": "work"})).expect("progress")["formed"] != true {}
         Both { terminal: play(&format!("@/{name}.toml")), page, node: json!(0), ms: 0 }
     }

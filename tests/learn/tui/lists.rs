@@ -107,7 +107,7 @@ fn a_refused_vote_and_a_loss_are_events() {
 fn chinese_events_have_no_english() {
     for (scenario, ms) in [(FAILOVER, 25_000), (SENTINELS, 40_000)] {
         let mut model = figure_at(scenario, ms, "events");
-        model.lang = Lang::Zh;
+        let _language = Lang::Zh.enter();
         let screen = screen(&model);
         let rows = Vec::from_iter(screen.lines().filter(|row| row.contains(['├', '│', '╰'])));
         assert!(rows.len() > 6, "{screen}");

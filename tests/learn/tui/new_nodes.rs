@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use engine::base::Dur;
-use engine::base::Lang;
 use engine::trace::Level;
 use engine::world::World;
 use ratatui::crossterm::event::KeyCode;
@@ -70,7 +69,7 @@ fn a_new_replica_and_a_new_sentinel_join_and_are_saved() {
 
 #[test]
 fn a_new_node_becomes_a_replica_on_the_stage() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.sees_no("n7").enter("redis-server --port 7006 --cluster-enabled yes").wait(0.3);
     user.sees(":7006").sees("To add it: redis-cli --cluster add-node n7 n1");
     user.enter("redis-cli --cluster add-node 127.0.0.1:7006 127.0.0.1:7000 \\");

@@ -73,7 +73,8 @@ fn each_caption_of_a_failover_can_be_read() {
             (Lang::En, 3.1, (160, 45)),
         ];
         for (lang, delay, size) in sweep::every(2, visits) {
-            let mut user = Visitor::new(lang, size);
+            let _language = lang.enter();
+            let mut user = Visitor::new(size);
             let shown = captions_of_failover(user.enter(sandbox).wait(delay).enter("kill n1"));
             let total: f64 = shown.iter().map(|(_, seconds)| seconds).sum();
             println!("{sandbox}, {lang:?}: {total:.1} s {shown:?}");
@@ -93,7 +94,7 @@ fn each_caption_of_a_failover_can_be_read() {
 
 #[test]
 fn enter_goes_on_at_once() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("sentinel").enter("kill n1").wait(0.2).sees("enter go on");
     user.press(KeyCode::Enter).wait(1.5).sees("(SDOWN)");
     user.press(KeyCode::Enter).wait(0.2).sees("asks the other sentinels");
@@ -101,7 +102,7 @@ fn enter_goes_on_at_once() {
 
 #[test]
 fn the_heartbeat_moves_while_a_stop_explains_it() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("lessons").enter("17").press(KeyCode::Enter).until("timer for n1");
     let before = user.screen();
     let after = user.wait(1.0).screen();

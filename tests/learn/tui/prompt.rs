@@ -1,12 +1,11 @@
 //! The prompt below the stage: what is typed there is a command, from the first screen on.
 
-use engine::base::Lang;
 use ratatui::crossterm::event::KeyCode;
 
 use super::session::Visitor;
 
 fn visitor() -> Visitor {
-    Visitor::new(Lang::En, (80, 24))
+    Visitor::new((80, 24))
 }
 
 fn header(user: &Visitor) -> String {
@@ -133,7 +132,7 @@ fn commands_go_where_redis_cli_would_send_them() {
 
 #[test]
 fn a_line_of_a_conf_file_gets_its_command() {
-    let mut user = Visitor::new(Lang::En, (160, 24));
+    let mut user = Visitor::new((160, 24));
     for (line, command) in [
         ("cluster-node-timeout 15000", "CONFIG SET cluster-node-timeout 15000"),
         ("save 900 1", "CONFIG SET save '900 1'"),

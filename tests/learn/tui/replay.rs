@@ -116,7 +116,7 @@ fn playback_pauses_at_a_question_and_enter_answers_it() {
     assert!(screen(&model).contains(QUESTION) && !screen(&model).contains(ANSWER));
     key(&mut model, KeyCode::Enter);
     assert!(screen(&model).contains(QUESTION) && screen(&model).contains(ANSWER));
-    model.lang = Lang::Zh;
+    let _language = Lang::Zh.enter();
     assert!(!screen(&model).contains("Would"));
     play_until_paused(&mut model);
     assert_eq!(clock(&model), Dur::secs(30));

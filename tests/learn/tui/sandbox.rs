@@ -116,9 +116,8 @@ fn waiting_ends_with_a_key_or_at_its_limit() {
 
 /// Changes a run, saves the branch, and checks that the saved scenario meets its expectations.
 /// Returns its text.
-fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
+fn saved(file: &str, keys: &str, place: &Path) -> String {
     let mut model = play(file);
-    model.lang = lang;
     go(&mut model, 3_000);
     type_keys(&mut model, keys);
     line(&mut model, &format!("save {}", place.display()));
@@ -140,28 +139,26 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
 fn a_saved_branch_expects_its_own_outcome() {
     let dir = tempfile::tempdir().expect("a folder");
     let exact = "tests/fixtures/exact/cluster/chapter-cluster.toml";
-    let text = saved(exact, Lang::En, "kill n2\n", &dir.path().join("a.toml"));
+    let text = saved(exact, "kill n2\n", &dir.path().join("a.toml"));
     assert!(text.contains("# not true in this run:\n# expect."), "{text}");
     assert!(text.contains("\n# expect.cluster-state = { all = \"ok\" } at "), "{text}");
     assert!(text.contains(": n1 is killed."), "the narrator speaks of another run: {text}");
-    let text = saved("@/cluster/sandbox.toml", Lang::Zh, "kill n1\n", &dir.path().join("b.toml"));
+    let text =
+        Lang::Zh.scope(|| saved("@/cluster/sandbox.toml", "kill n1\n", &dir.path().join("b.toml")));
     assert!(
         text.contains("# 在这次运行中不成立：\n# expect.no-failover = \"any\" at 120s"),
         "{text}"
     );
     assert!(text.contains("title.en = \"A cluster to play with + kill n1\""), "{text}");
     assert!(text.contains("\nexpect.failover = { of = \"n1\" }\n"), "{text}");
-    saved(SENTINEL, Lang::En, "kill n1\n", &dir.path().join("c.toml"));
+    saved(SENTINEL, "kill n1\n", &dir.path().join("c.toml"));
     // A lesson's questions have no answers in another run, so the file is a plain scenario.
-    let text = saved(
-        "18-automatic-failover",
-        Lang::Zh,
-        "kill n1 n2 n3 n4 n5 n6\n",
-        &dir.path().join("d.toml"),
-    );
+    let text = Lang::Zh.scope(|| {
+        saved("18-automatic-failover", "kill n1 n2 n3 n4 n5 n6\n", &dir.path().join("d.toml"))
+    });
     assert!(!text.contains("[lesson]"));
     // Without actions, the expectations stay as they are.
-    let text = saved("@/sentinel/chapter-sentinel.toml", Lang::En, "", &dir.path().join("e.toml"));
+    let text = saved("@/sentinel/chapter-sentinel.toml", "", &dir.path().join("e.toml"));
     assert!(!text.contains("not true in this run"), "{text}");
 }
 

@@ -28,7 +28,7 @@ fn each_figure_in_both_languages() {
         [(Lang::En, (80, 24), Depth::Sixteen), (Lang::Zh, (100, 30), Depth::Mono)]
     {
         let mut model = after_failover(size, depth);
-        model.lang = lang;
+        let _language = lang.enter();
         let mut pictures = Vec::new();
         for figure in model.figures() {
             model.show_figure(figure);
@@ -44,13 +44,14 @@ fn one_help_screen_shows_all_shortcuts() {
     // A wide character is followed by an empty cell.
     let squeezed = |text: &str| text.replace(' ', "");
     for lang in Lang::ALL {
-        let mut user = Visitor::new(lang, (80, 24));
+        let _language = lang.enter();
+        let mut user = Visitor::new((80, 24));
         let in_sandbox = user.type_in("?").screen();
         user.press(KeyCode::Esc).press(KeyCode::Enter);
         assert_ne!(user.screen(), in_sandbox);
         for help in [in_sandbox, user.type_in("?").screen()] {
             for shortcut in KEYMAP {
-                let row = shortcut.key_names(lang) + shortcut.help.get(lang);
+                let row = shortcut.key_names() + shortcut.help.get();
                 assert!(squeezed(&help).contains(&squeezed(&row)), "no {row}:\n{help}");
             }
         }

@@ -4,6 +4,7 @@
 
 use engine::base::Dur;
 use engine::base::Lang;
+use engine::base::lang::LangScope;
 use learn::progress::{Mark, keep};
 use learn::{Library, Msg, Session};
 use ratatui::Terminal;
@@ -21,25 +22,28 @@ pub(super) struct Visitor {
     session: Session,
     size: (u16, u16),
     home: tempfile::TempDir,
+    /// The user may switch the language, and other tests share the thread.
+    _language: LangScope,
 }
 
 impl Visitor {
     /// Opens the program with these lessons completed.
-    fn after(lessons: &[&str], lang: Lang, size: (u16, u16)) -> Visitor {
+    fn after(lessons: &[&str], size: (u16, u16)) -> Visitor {
         let home = tempfile::tempdir().expect("a folder");
         let file = home.path().join("lessons");
         for name in lessons {
             keep(&file, name, Mark { right: 1, questions: 2, passed: true }).expect("kept");
         }
-        let library = Library::new(lang, Theme::new(Depth::Mono), Some(file));
+        let library = Library::new(Theme::new(Depth::Mono), Some(file));
         let first = library.home().expect("its scenario is there");
-        let mut user = Visitor { session: Session::new(first, Box::new(library)), size, home };
+        let session = Session::new(first, Box::new(library));
+        let mut user = Visitor { session, size, home, _language: Lang::current().enter() };
         user.resize(size);
         user
     }
 
-    pub fn new(lang: Lang, size: (u16, u16)) -> Visitor {
-        Visitor::after(&[], lang, size)
+    pub fn new(size: (u16, u16)) -> Visitor {
+        Visitor::after(&[], size)
     }
 
     fn settle(&mut self) {
@@ -150,7 +154,7 @@ impl Visitor {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn explains_the_first_kill_step_by_step() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.sees("to kill a master").sees("lesson 1");
     user.wait(3.0).sees_no("×");
     user.ctrl('x').wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("^X start");
@@ -174,7 +178,7 @@ fn explains_the_first_kill_step_by_step() {
 
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(3.0).ctrl('x').wait(0.8).ctrl('x').until("Writes succeeded again");
     user.until("because a master restarted without data").sees_no("to kill a master");
     user.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
@@ -182,7 +186,7 @@ fn explains_an_empty_restart_and_offers_its_lesson() {
 
 #[test]
 fn explains_each_kind_of_kill() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.type_in("]]]").ctrl('x').wait(1.0).sees("If n1 died now, nothing would replace it");
     user.type_in("[[[").ctrl('x').wait(1.0).sees("n1 is down, and the replica n4").sees("^X start");
     user.type_in("]").wait(1.0).sees_no("it needs the votes");
@@ -192,7 +196,7 @@ fn explains_each_kind_of_kill() {
 
 #[test]
 fn ctrl_x_counts_again_after_a_moment_while_the_clock_is_paused() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).type_in(" ").ctrl('x').ctrl('x').sees("^X start");
     assert!(user.session.is_moving(), "only a moving screen is told how much time has passed");
     user.wait(1.0).ctrl('x').sees("^X kill");
@@ -200,14 +204,14 @@ fn ctrl_x_counts_again_after_a_moment_while_the_clock_is_paused() {
 
 #[test]
 fn rewinding_pauses() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).ctrl('x').wait(1.0).sees("n1 is down");
     user.ctrl('z').wait(2.0).sees("‖").sees_no("n1 is down");
 }
 
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).enter("info").wait(0.5);
     user.sees("# Server").sees("pgdn shows more");
     user.press(KeyCode::PageDown).sees_no("# Server");
@@ -215,7 +219,7 @@ fn a_long_reply_shows_from_its_first_line() {
 
 #[test]
 fn ctrl_h_erases_like_backspace() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.type_in("pingx").ctrl('h').sees("> ping▏").press(KeyCode::Esc);
     user.enter("lessons").type_in("/06-hash-slotsx").ctrl('h').sees_no("slotsx");
     user.press(KeyCode::Enter).sees_lesson(6);
@@ -230,7 +234,7 @@ fn ctrl_h_erases_like_backspace() {
 
 #[test]
 fn ctrl_c_cancels_a_command_before_it_quits() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.wait(1.0).enter(" blpop user:1000 0").wait(0.5).sees("Time runs until");
     assert!(!user.ctrl('c').has_quit());
     user.sees("Not done after").type_in("a typo").sees("a typo");
@@ -241,7 +245,7 @@ fn ctrl_c_cancels_a_command_before_it_quits() {
 
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("lessons").enter("23").ctrl('e').enter("pause n4");
     user.type_in("redis-cli --cluster check n1");
     user.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
@@ -251,7 +255,7 @@ fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
 
 #[test]
 fn the_blind_stage_of_the_exam_learns_from_a_check() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.enter("lessons").enter("23").ctrl('e').enter("kill n5");
     user.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
     user.press(KeyCode::Esc).sees_no("not asked").sees("unreachable").sees("n1 at 25");
@@ -259,7 +263,7 @@ fn the_blind_stage_of_the_exam_learns_from_a_check() {
 
 #[test]
 fn a_blind_exercise_learns_roles_and_follows_redirections() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.enter("lessons")
         .enter("7")
         .ctrl('e')
@@ -272,7 +276,7 @@ fn a_blind_exercise_learns_roles_and_follows_redirections() {
 
 #[test]
 fn enter_continues_with_the_next_lesson() {
-    let mut user = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
+    let mut user = Visitor::after(&["01-one-node", "02-architecture"], (80, 24));
     user.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Esc).resize((120, 36));
     user.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
     user.enter("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
@@ -281,7 +285,7 @@ fn enter_continues_with_the_next_lesson() {
 
 #[test]
 fn a_solved_lesson_leads_to_the_next() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("lessons")
         .type_in("6")
         .sees("Hash slots (§5.3.1)")
@@ -301,7 +305,7 @@ fn a_solved_lesson_leads_to_the_next() {
 /// Each word opens the same on every screen, also in a lesson.
 #[test]
 fn glossary_and_lessons_open_on_every_screen() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
         user.open(screen);
         user.enter("glossary")
@@ -320,7 +324,7 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
-    let mut user = Visitor::new(Lang::En, (120, 58));
+    let mut user = Visitor::new((120, 58));
     user.wait(1.0).sees("▶ 1.0 s").ctrl('x').wait(0.5);
     user.until("refuses commands").sees("slow motion").until("vote?").until("yes");
     user.until("1 of 2 votes").until("replaced by n4").until("after an outage of").sees_no("▲");
@@ -329,11 +333,11 @@ fn shows_votes_on_their_way() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("cut n1");
     user.until("n4 took over from n1").sees("▏cut off").sees("silence");
     // Now the client is on the side of the old master.
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
     user.sees("n1 is cut off").sees("partitioned").sees("at risk");
     user.until("n4 asks the masters");
@@ -342,7 +346,7 @@ fn explains_a_partition() {
 /// A replica that was restarted while its master was down has no recent data.
 #[test]
 fn says_why_a_replica_does_not_take_over() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
     user.until("n1 is down, and the replica n4").sees("not synchronised");
     user.sees("Type “advise” to see what to do");
@@ -351,14 +355,14 @@ fn says_why_a_replica_does_not_take_over() {
 
 #[test]
 fn announces_no_election_for_a_master_that_is_back() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("cut n1 n4").enter("sleep 12").enter("heal").enter("sleep 5");
     user.sees("still marked as failed").sees("verdict is lifted").sees_no("asks for votes");
 }
 
 #[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.open("sentinel/sandbox").wait(0.5);
     user.enter("kill n1")
         .until("✗ n1")
@@ -372,7 +376,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn shows_a_slot_on_its_way_and_the_redirection() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.open("half-moved").until("slot 5061").until("ASK: go to n2");
     user.sees("slot 5061");
 }
@@ -381,7 +385,7 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.open("two-clusters").sees("You are called");
     for _ in 0..40 {
         if user.screen().contains("home again") {
@@ -396,7 +400,7 @@ fn an_incident_ends() {
 
 #[test]
 fn lists_lessons_and_groups() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.enter("lessons").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
     let screen = user.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 5, "{screen}");
@@ -411,7 +415,7 @@ fn lists_lessons_and_groups() {
 
 #[test]
 fn searches_names_titles_and_numbers_in_both_languages() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     for (query, found) in [
         ("frozen", "play frozen-master"),
         ("split-vote", "play split-vote"),
@@ -435,7 +439,7 @@ fn searches_names_titles_and_numbers_in_both_languages() {
 /// Esc closes a list that was opened from a lesson and returns there.
 #[test]
 fn esc_returns_to_the_previous_screen() {
-    let mut user = Visitor::new(Lang::En, (80, 24));
+    let mut user = Visitor::new((80, 24));
     user.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
     user.enter("lessons").sees("lessons completed");
     user.type_in("/")
@@ -451,7 +455,8 @@ fn esc_returns_to_the_previous_screen() {
 fn the_home_screen_at_three_sizes_in_both_languages() {
     for lang in [Lang::En, Lang::Zh] {
         for (width, height) in sweep::every(3, SIZES) {
-            let mut user = Visitor::new(lang, (width, height));
+            let _language = lang.enter();
+            let mut user = Visitor::new((width, height));
             user.wait(4.0);
             let mut pictures = vec![user.screen()];
             pictures.push(user.enter("kill n1").wait(2.0).screen());
@@ -468,7 +473,8 @@ fn the_home_screen_at_three_sizes_in_both_languages() {
 fn the_list_at_three_sizes() {
     for lang in [Lang::En, Lang::Zh] {
         for (width, height) in sweep::every(3, SIZES) {
-            let mut user = Visitor::after(&["01-one-node"], lang, (width, height));
+            let _language = lang.enter();
+            let mut user = Visitor::after(&["01-one-node"], (width, height));
             let mut pictures = vec![user.enter("lessons").screen()];
             pictures.push(user.type_in("/failover").screen());
             insta::assert_snapshot!(
@@ -481,7 +487,8 @@ fn the_list_at_three_sizes() {
 
 #[test]
 fn the_home_screen_draws_at_every_size() {
-    let mut user = Visitor::new(Lang::Zh, (80, 24));
+    let _language = Lang::Zh.enter();
+    let mut user = Visitor::new((80, 24));
     user.ctrl('x').wait(3.0);
     for size in [(60, 18), (72, 22), (73, 23), (99, 30), (260, 100), (400, 20), (20, 5), (1, 1)] {
         user.resize(size);

@@ -94,7 +94,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
         for ms in [0, 7_000, 14_000] {
             go(&mut model, ms);
             for (size, lang) in [(SMALL, Lang::En), (SMALL, Lang::Zh), (LARGE, Lang::En)] {
-                model.lang = lang;
+                let _language = lang.enter();
                 resize(&mut model, size);
                 let rows = rows(&draw(&model));
                 let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
@@ -219,7 +219,7 @@ fn a_failover_that_has_stalled_is_in_none_of_the_usual_phases() {
 fn a_range_that_is_too_narrow_for_its_name_is_named_below_the_map() {
     let reshard = "redis-cli --cluster reshard n1 --cluster-from n1 --cluster-to n7 \
                    --cluster-slots 10 --cluster-yes";
-    let mut user = Visitor::new(Lang::En, SMALL);
+    let mut user = Visitor::new(SMALL);
     user.enter("start n7").wait(1.0).enter("redis-cli --cluster add-node n7 n1").wait(6.0);
     user.enter(reshard).until("▲ n7: 0–9");
 }

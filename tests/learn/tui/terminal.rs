@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
-use engine::base::{Dur, Lang, SimTime};
+use engine::base::{Dur, SimTime};
 use engine::trace::Level;
 use engine::world::plan::Plan;
 use engine::world::time_travel::Timeline;
@@ -192,7 +192,7 @@ fn transcript_of(saved: &Path) -> String {
         run.act(step.action);
     }
     run.seek(run.now() + Dur::secs(1));
-    transcript(&run, &Default::default(), &Default::default(), Lang::En)
+    transcript(&run, &Default::default(), &Default::default())
         .into_iter()
         .map(|(.., line)| line + "\n")
         .collect()

@@ -1,6 +1,6 @@
 //! Lines as tutorials print them: with prompts, comments, pipes and the options of redis-cli.
 
-use engine::base::{Dur, Lang};
+use engine::base::Dur;
 use learn::{PageSession as Session, source};
 use serde_json::json;
 use slotscope::tui::Model;
@@ -56,7 +56,7 @@ fn a_session_of_redis_cli_is_pasted_with_its_prompts() {
 
 #[test]
 fn a_password_behind_a_prompt_or_a_backslash_is_replaced() {
-    let mut user = Visitor::new(Lang::En, (120, 36));
+    let mut user = Visitor::new((120, 36));
     user.enter("redis 127.0.0.1:7000> AUTH hunter2").wait(0.3).sees("AUTH stand-in-1");
     user.enter("AUTH \\").enter("hunter3").wait(0.3).sees("AUTH stand-in-2");
     user.enter("watch 'redis-cli -p 7000 -a hunter4 ping'").wait(0.3).sees("PONG");
@@ -83,7 +83,7 @@ fn ranges_and_pipes_are_shown_as_they_were_typed() {
 fn the_lines_of_a_link_give_the_same_output() {
     let enter = |lines: &[String]| {
         let source = source(&json!({"name": "sentinel/sandbox"})).expect("a sandbox");
-        let mut page = Session::open(source, None, Lang::En).expect("a scenario");
+        let mut page = Session::open(source, None).expect("a scenario");
         let mut ask = |request| page.ask(&request).unwrap_or_else(|why| panic!("{request}: {why}"));
         while ask(json!({"do": "work"}))["formed"] != true {}
         for (number, line) in lines.iter().enumerate() {

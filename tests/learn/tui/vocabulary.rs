@@ -44,7 +44,7 @@ fn survey(mut model: Model) -> Vec<String> {
     line(&mut model, "help");
     for (ms, lang) in [(6_100, Lang::En), (6_200, Lang::Zh), (12_000, Lang::En)] {
         go(&mut model, ms);
-        model.lang = lang;
+        let _language = lang.enter();
         for observer in [None, Some(model.nodes() - 1)] {
             model.look_through(observer);
             texts.extend(everything(&mut model));

@@ -1,6 +1,5 @@
 //! The page on the player's keys.
 
-use engine::base::Lang;
 use learn::{Group, KEYMAP};
 
 pub fn reference_markdown() -> String {
@@ -13,7 +12,7 @@ pub fn reference_markdown() -> String {
     for group in Group::ALL {
         out.push_str(&format!("\n## {}\n\n| key | action |\n| --- | --- |\n", group.title().en));
         for shortcut in KEYMAP.iter().filter(|shortcut| shortcut.group == group) {
-            let keys = shortcut.key_names(Lang::En).replace('|', "\\|");
+            let keys = shortcut.key_names().replace('|', "\\|");
             out.push_str(&format!("| `{keys}` | {} |\n", shortcut.help.en));
         }
     }

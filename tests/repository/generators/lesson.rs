@@ -42,56 +42,55 @@ pub fn markdown(
     name: &str,
     scenario: &Scenario,
     truths: &[Option<Truth>],
-    lang: Lang,
     images: &str,
     solution: &str,
 ) -> String {
     let lesson = scenario.lesson.as_ref().expect("a lesson");
-    let title = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+    let title = with_section(lesson.title.get(), &lesson.chapter);
     let mut out = format!("# {}. {title}\n\n", lesson.order);
-    let _ = writeln!(out, "{}\n", place_in_course(lesson.order, lang));
-    add_invitation(&mut out, name, lesson, images, lang);
-    add_terms(&mut out, lesson, lang);
-    let _ = writeln!(out, "## {}\n", NARRATION.get(lang));
-    out.push_str(&story(&format!("{images}/{name}.svg"), lesson, truths, scenario.seed, lang));
+    let _ = writeln!(out, "{}\n", place_in_course(lesson.order));
+    add_invitation(&mut out, name, lesson, images);
+    add_terms(&mut out, lesson);
+    let _ = writeln!(out, "## {}\n", NARRATION.get());
+    out.push_str(&story(&format!("{images}/{name}.svg"), lesson, truths, scenario.seed));
     if let Some(dial) = &lesson.dial {
-        out.push_str(&dial_section(scenario, dial, lang));
+        out.push_str(&dial_section(scenario, dial));
     }
     for bug in &lesson.bugs {
-        out.push_str(&bug_section(scenario, bug, lang));
+        out.push_str(&bug_section(scenario, bug));
     }
     let exercise = &lesson.exercise;
     let _ = writeln!(
         out,
         "## {}\n\n{}\n\n{}\n",
-        EXERCISE.get(lang),
-        escape(exercise.task.get(lang)),
-        EXERCISE_HELP.get(lang)
+        EXERCISE.get(),
+        escape(exercise.task.get()),
+        EXERCISE_HELP.get()
     );
     if lesson.draws_incident() {
-        let _ = writeln!(out, "{}\n", DRAWN.get(lang));
+        let _ = writeln!(out, "{}\n", DRAWN.get());
     } else {
-        add_help(&mut out, exercise, solution, lang);
+        add_help(&mut out, exercise, solution);
     }
-    add_conclusion(&mut out, lesson, lang);
+    add_conclusion(&mut out, lesson);
     out
 }
 
 /// Adds the embedded player, the goal, and the command that plays the lesson.
-fn add_invitation(out: &mut String, name: &str, lesson: &Lesson, images: &str, lang: Lang) {
+fn add_invitation(out: &mut String, name: &str, lesson: &Lesson, images: &str) {
     let root = images.split("images").next().unwrap_or_default();
-    let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
+    let address =
+        format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", Lang::current().name());
     let _ = writeln!(
         out,
         "<iframe class=\"run\" src=\"{address}\" title=\"{}\"></iframe>\n\n[{}]({address})\n",
-        RUN.get(lang),
-        OWN_WINDOW.get(lang)
+        RUN.get(),
+        OWN_WINDOW.get()
     );
-    let goal = escape(lesson.goal.get(lang));
-    *out += &tr!(lang, "**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
+    let goal = escape(lesson.goal.get());
+    *out += &tr!("**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
     let number = lesson.order;
     *out += &tr!(
-        lang,
         "In a terminal: `slotscope learn {number}`. Or read on, and guess before you open an \
          answer.\n\n",
         "在终端里：`slotscope learn {number} --lang zh`。也可以接着读下去：\
@@ -99,73 +98,71 @@ fn add_invitation(out: &mut String, name: &str, lesson: &Lesson, images: &str, l
     );
 }
 
-fn add_terms(out: &mut String, lesson: &Lesson, lang: Lang) {
+fn add_terms(out: &mut String, lesson: &Lesson) {
     let (new, old) = lesson.terms();
     if !new.is_empty() {
-        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), definitions(&new, lang));
+        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(), definitions(&new));
     }
     if !old.is_empty() {
-        add_collapsed(out, OLD_WORDS.get(lang), &definitions(&old, lang));
+        add_collapsed(out, OLD_WORDS.get(), &definitions(&old));
     }
 }
 
-fn add_help(out: &mut String, exercise: &Exercise, solution: &str, lang: Lang) {
-    let item = |hint: &Text| format!("1. {}\n", escape(hint.get(lang)));
-    add_collapsed(out, HINTS.get(lang), &String::from_iter(exercise.hints.iter().map(item)));
+fn add_help(out: &mut String, exercise: &Exercise, solution: &str) {
+    let item = |hint: &Text| format!("1. {}\n", escape(hint.get()));
+    add_collapsed(out, HINTS.get(), &String::from_iter(exercise.hints.iter().map(item)));
     let solution = format!("```text\n{}\n```\n", solution.trim_end());
-    add_collapsed(out, SOLUTION.get(lang), &solution);
+    add_collapsed(out, SOLUTION.get(), &solution);
 }
 
-fn add_conclusion(out: &mut String, lesson: &Lesson, lang: Lang) {
-    let commands = Vec::from_iter(lesson.commands.iter().map(|command| command.get(lang)));
-    let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(lesson.summary.get(lang)));
+fn add_conclusion(out: &mut String, lesson: &Lesson) {
+    let commands = Vec::from_iter(lesson.commands.iter().map(|command| command.get()));
+    let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(), escape(lesson.summary.get()));
     if let Some(versions) = &lesson.versions {
-        let _ = writeln!(out, "{}\n", escape(versions.get(lang)));
+        let _ = writeln!(out, "{}\n", escape(versions.get()));
     }
-    let _ = writeln!(out, "## {}\n\n```sh\n{}\n```", COMMANDS.get(lang), commands.join("\n"));
+    let _ = writeln!(out, "## {}\n\n```sh\n{}\n```", COMMANDS.get(), commands.join("\n"));
     if !lesson.notes.is_empty() {
-        let _ = writeln!(out, "\n## {}\n", NOTES.get(lang));
+        let _ = writeln!(out, "\n## {}\n", NOTES.get());
     }
     for note in &lesson.notes {
-        let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get(lang)));
+        let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get()));
     }
 }
 
 /// Names the section of a built-in lesson and, on the core path, links to the next lesson of that.
-fn place_in_course(lesson: u32, lang: Lang) -> String {
-    let section = section_of(lesson).get(lang);
+fn place_in_course(lesson: u32) -> String {
+    let section = section_of(lesson).get();
     if !is_core(lesson) {
         return section.into();
     }
     let next = next_core(lesson).and_then(|n| Some((n, library::find(&n.to_string())?)));
     let Some((next, path)) = next else {
         return tr!(
-            lang,
             "{section} · {CORE_SIGN} The core path ends with this lesson.",
             "{section} · {CORE_SIGN} 这是核心路线的最后一课。"
         );
     };
     let file = library::inside(&path).trim_start_matches("lessons/");
     tr!(
-        lang,
         "{section} · {CORE_SIGN} On the core path, which goes on with [lesson {next}]({file}.md).",
         "{section} · {CORE_SIGN} 核心路线上的一课，下一站是[第 {next} 课]({file}.md)。"
     )
 }
 
 /// Formats a dial as a table with the measures of each value.
-fn dial_section(scenario: &Scenario, dial: &Dial, lang: Lang) -> String {
+fn dial_section(scenario: &Scenario, dial: &Dial) -> String {
     let source = &scenario.source;
-    let mut out = format!("## {}\n\n{}\n\n", DIAL.get(lang), escape(dial.text.get(lang)));
-    let mut header = vec![escape(dial.label.get(lang))];
-    header.extend(dial.readings.iter().map(|reading| escape(reading.label.get(lang))));
+    let mut out = format!("## {}\n\n{}\n\n", DIAL.get(), escape(dial.text.get()));
+    let mut header = vec![escape(dial.label.get())];
+    header.extend(dial.readings.iter().map(|reading| escape(reading.label.get())));
     out += &table_row(&header);
     out += &table_row(&vec!["---".into(); header.len()]);
     for (i, notch) in dial.notches.iter().enumerate() {
         let Ok(turned) = dial.run(i, source, &scenario.plan, scenario.seed) else { continue };
-        let mut cells = vec![escape(notch.label.get(lang))];
+        let mut cells = vec![escape(notch.label.get())];
         for (reading, number) in dial.readings.iter().zip(turned.numbers) {
-            cells.push(escape(&reading.text(number, lang)));
+            cells.push(escape(&reading.text(number)));
         }
         out += &table_row(&cells);
     }
@@ -173,38 +170,38 @@ fn dial_section(scenario: &Scenario, dial: &Dial, lang: Lang) -> String {
 }
 
 /// Formats a script with what it does, its fixes, and a collapsed answer.
-fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
-    let title = with_section(BUG.get(lang), &bug.section, lang);
-    let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get(lang)));
+fn bug_section(scenario: &Scenario, bug: &Bug) -> String {
+    let title = with_section(BUG.get(), &bug.section);
+    let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get()));
     let script = &bug.variants[Bug::ORIGINAL];
     out += &code_block("python", &Vec::from_iter(bug.code(script).cloned()).join("\n"));
     if !script.prints.is_empty() {
-        out += &format!("{}\n\n", PRINTS.get(lang));
+        out += &format!("{}\n\n", PRINTS.get());
         out += &code_block("text", &script.prints.join("\n"));
     }
     for goal in bug.run(Bug::ORIGINAL, &scenario.plan, scenario.seed) {
-        out += &format!("- {} {}\n", sign(goal.ok), escape(goal.text.get(lang)));
+        out += &format!("- {} {}\n", sign(goal.ok), escape(goal.text.get()));
     }
-    out += &format!("\n{}\n\n", PICK.get(lang));
+    out += &format!("\n{}\n\n", PICK.get());
     out += &code_block("python", &script.snippet());
-    add_fixes(&mut out, scenario, bug, lang);
+    add_fixes(&mut out, scenario, bug);
     out
 }
 
 /// Adds the fixes of a script, and a collapsed answer that says which of them passes.
-fn add_fixes(out: &mut String, scenario: &Scenario, bug: &Bug, lang: Lang) {
+fn add_fixes(out: &mut String, scenario: &Scenario, bug: &Bug) {
     let mut answers = String::new();
     for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
         let fix = &bug.variants[version];
-        let name = tr!(lang, "Fix {}", "改法 {}", position + 1);
+        let name = tr!("Fix {}", "改法 {}", position + 1);
         *out += &format!("**{name}**\n\n{}", code_block("python", &fix.snippet()));
         let passes = all_met(&bug.run(version, &scenario.plan, scenario.seed));
         let why = if passes { Some(&bug.because) } else { fix.why.as_ref() };
-        let why = why.map_or(String::new(), |why| escape(why.get(lang)));
+        let why = why.map_or(String::new(), |why| escape(why.get()));
         answers += format!("- {} **{name}** {why}", sign(passes)).trim_end();
         answers.push('\n');
     }
-    add_collapsed(out, ANSWER.get(lang), &answers);
+    add_collapsed(out, ANSWER.get(), &answers);
 }
 
 fn sign(is_ok: bool) -> char {
@@ -212,27 +209,27 @@ fn sign(is_ok: bool) -> char {
 }
 
 /// Formats terms with their definitions as a list.
-fn definitions(terms: &[&Term], lang: Lang) -> String {
+fn definitions(terms: &[&Term]) -> String {
     let row = |t: &&Term| {
-        let word = escape(t.word.get(lang));
-        let meaning = escape(t.meaning.get(lang));
-        tr!(lang, "- **{word}**: {meaning}\n", "- **{word}**：{meaning}\n")
+        let word = escape(t.word.get());
+        let meaning = escape(t.meaning.get());
+        tr!("- **{word}**: {meaning}\n", "- **{word}**：{meaning}\n")
     };
     terms.iter().map(row).collect()
 }
 
 /// Formats the explanations, the screenshot and the questions in chronological order.
-fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
+fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64) -> String {
     let mut parts = Vec::new();
     for say in &lesson.says {
-        parts.push((say.at, timed_text(say.at, &escape(say.text.get(lang)), lang)));
+        parts.push((say.at, timed_text(say.at, &escape(say.text.get()))));
     }
     if let Some(picture) = &lesson.picture {
-        let caption = escape(picture.caption.get(lang));
+        let caption = escape(picture.caption.get());
         parts.push((picture.at, format!("![{caption}]({image})\n\n*{caption}*\n\n")));
     }
     for (prediction, truth) in lesson.predictions.iter().zip(truths) {
-        parts.push((prediction.at, question(prediction, *truth, seed, lang)));
+        parts.push((prediction.at, question(prediction, *truth, seed)));
     }
     // The sort is stable, so the parts of one moment keep the order above.
     parts.sort_by_key(|(at, _)| *at);
@@ -240,25 +237,25 @@ fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang
 }
 
 /// Formats an explanation with its timestamp, which is relative to when the deployment was formed.
-fn timed_text(at: Dur, text: &str, lang: Lang) -> String {
+fn timed_text(at: Dur, text: &str) -> String {
     let ms = at.as_ms();
     let seconds = format!("{}.{:03}", ms / 1000, ms % 1000);
     let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
-    tr!(lang, "**{seconds} s** {text}\n\n", "**第 {seconds} 秒** {text}\n\n")
+    tr!("**{seconds} s** {text}\n\n", "**第 {seconds} 秒** {text}\n\n")
 }
 
 /// Formats a question with a collapsed answer.
-fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> String {
-    let question = escape(prediction.question.get(lang));
-    let mut out = tr!(lang, "**Predict.** {question}\n\n", "**先猜一猜**：{question}\n\n");
+fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64) -> String {
+    let question = escape(prediction.question.get());
+    let mut out = tr!("**Predict.** {question}\n\n", "**先猜一猜**：{question}\n\n");
     if let Answer::Choice(choices) = &prediction.answer {
         for i in prediction.order(seed) {
-            out += &format!("- {}\n", escape(choices[i].text.get(lang)));
+            out += &format!("- {}\n", escape(choices[i].text.get()));
         }
         out.push('\n');
     }
-    let answer = escape(&prediction.answer_text(truth, lang));
-    let because = escape(prediction.because.get(lang));
-    add_collapsed(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
+    let answer = escape(&prediction.answer_text(truth));
+    let because = escape(prediction.because.get());
+    add_collapsed(&mut out, ANSWER.get(), &format!("**{answer}**\n\n{because}\n"));
     block_quote(&out)
 }

@@ -237,14 +237,15 @@ fn the_pages_of_lessons_are_up_to_date() {
         let step = |s: &Step| format!("{:<6} {}\n", s.at.to_string(), line(&s.action));
         let solution: String = lesson.exercise.solution.iter().map(step).collect();
         for lang in Lang::ALL {
-            let made = generators::lesson::markdown(
-                name,
-                scenario,
-                truths,
-                lang,
-                &format!("../../images/lessons/{}", lang.name()),
-                &solution,
-            );
+            let made = lang.scope(|| {
+                generators::lesson::markdown(
+                    name,
+                    scenario,
+                    truths,
+                    &format!("../../images/lessons/{}", lang.name()),
+                    &solution,
+                )
+            });
             page(
                 &format!("book/src/lessons/{}/{name}.md", lang.name()),
                 &(generated_header(&file) + &made),
@@ -286,7 +287,7 @@ fn the_summary_has_the_lessons() {
                 rows += &format!("    - [{}]()\n", lines[row - 1]);
             }
             let star = if lines[row].contains('★') { " ★" } else { "" };
-            let title = lesson.title.get(lang);
+            let title = lang.scope(|| lesson.title.get());
             let folder = lang.name();
             rows += &format!("        - [{number}. {title}{star}](lessons/{folder}/{name}.md)\n");
         }

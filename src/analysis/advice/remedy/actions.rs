@@ -65,7 +65,7 @@ impl RemedyStep {
 }
 
 impl StepArgument {
-    fn text_in(&self, w: &World) -> String {
+    fn localized_text(&self, w: &World) -> String {
         let address = |node: &HostId| w.plan.nodes[node.index()].addr();
         match self {
             StepArgument::Text(text) | StepArgument::FormerId(_, text) => text.clone(),
@@ -94,7 +94,7 @@ pub(crate) fn password(w: &World, node: HostId) -> &str {
 /// Returns the words of a command, with its arguments as they are in this world.
 fn words_in(w: &World, command: &[&str], arguments: &[StepArgument]) -> Vec<String> {
     let command = command.iter().map(ToString::to_string);
-    command.chain(arguments.iter().map(|word| word.text_in(w))).collect()
+    command.chain(arguments.iter().map(|word| word.localized_text(w))).collect()
 }
 
 /// Returns the action that repairs the links of a node, if any of them is cut.

@@ -1,6 +1,6 @@
 //! The messages of `library.sh` in the user's language.
 
-use engine::base::{Lang, Localized, localized};
+use engine::base::{Localized, localized};
 
 const LIBRARY: &str = include_str!("library.sh");
 
@@ -85,7 +85,7 @@ const MESSAGES: [Localized; 33] = [
 pub(super) fn library() -> String {
     let mut text = LIBRARY.to_string();
     for message in MESSAGES {
-        text = text.replace(message.en, message.get(Lang::current()));
+        text = text.replace(message.en, message.get());
     }
     text
 }
@@ -93,6 +93,7 @@ pub(super) fn library() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use engine::base::Lang;
 
     #[test]
     fn every_message_is_translated() {

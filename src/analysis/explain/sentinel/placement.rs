@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::known::{Horizon, monitored_masters};
 use crate::explain::reach::{NodeReach, machine_of};
 use crate::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
-use engine::base::{Lang, Localized, localized};
+use engine::base::{Localized, localized};
 use engine::rerun::Budget;
 use engine::rerun::readiness::{Readiness, readiness_without};
 use engine::world::World;
@@ -83,7 +83,7 @@ impl Row {
                 "主节点继续运行，但没有能接替它的从节点",
             ),
         };
-        verdict.get(Lang::current())
+        verdict.get()
     }
 }
 
@@ -108,7 +108,7 @@ impl Placement {
             Readiness::Ready { .. } if looks_fatal => localized("writes return", "写入恢复"),
             _ => return row.verdict(),
         };
-        verdict.get(Lang::current())
+        verdict.get()
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::Vote;
 use crate::account::failovers::{Answer, AttemptRecord, VoteRecord};
-use engine::base::{Lang, tr};
-use engine::trace::text::denied_in;
+use engine::base::tr;
+use engine::trace::text::denied;
 
 pub(super) fn votes(attempt: &AttemptRecord) -> Vec<Vote> {
     let word = |vote: &VoteRecord| Vote {
@@ -20,7 +20,7 @@ fn describe(vote: &VoteRecord, attempt: &AttemptRecord) -> String {
     match &vote.answer {
         Answer::Granted if vote.voter == attempt.candidate => tr!("for itself", "投给自己"),
         Answer::Granted => tr!("the first to ask in this epoch", "这个纪元里最先来请求的"),
-        Answer::Denied(why) => denied_in(why, Lang::current()),
+        Answer::Denied(why) => denied(why),
         Answer::ForOther(leader) => tr!("it voted for {leader}", "它投给了 {leader}"),
         Answer::AlreadyGiven { to, epoch } => tr!(
             "its vote in epoch {epoch} was given to {to}",

@@ -3,9 +3,9 @@
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::account::failovers::Failovers;
 use crate::explain::{self, Ballot, ChainLink, Failover};
-use engine::base::{Lang, SimTime, tr};
+use engine::base::{SimTime, tr};
 use engine::rerun::first_master;
-use engine::trace::text::{denied_in, headline_in};
+use engine::trace::text::{denied, localized_headline};
 use engine::world::World;
 use support::{Cell, Column, Report, Table, Tone, abbreviated_names};
 
@@ -62,7 +62,7 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
         } else {
             String::new()
         };
-        let what = headline_in(&event.fact, &w.names, Lang::current());
+        let what = localized_headline(&event.fact, &w.names);
         let host = w.names.host_name(event.host);
         table.row([event.at.since(failover.injected_at).readable(), gap, format!("{host} {what}")]);
         if let Some(why) = why {
@@ -97,7 +97,7 @@ fn add_ballot(report: &mut Report, w: &World, failover: &Failover, ballot: &Ball
         table.row([name(by), after(at), tr!("yes", "同意")]);
     }
     for refusal in &ballot.denied {
-        let why = denied_in(&refusal.why, Lang::current());
+        let why = denied(&refusal.why);
         table.row([name(refusal.by), after(refusal.at), tr!("no: {why}", "拒绝：{why}")]);
     }
     for &host in &ballot.silent {

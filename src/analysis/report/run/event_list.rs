@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
-use engine::trace::text::{Topic, headline_in};
+use engine::base::{Dur, Localized, SimTime, localized, tr};
+use engine::trace::text::{Topic, localized_headline};
 use engine::trace::{Event, Fact, HostId, Level, NodeId};
 use engine::world::World;
 use support::{Cell, Column, Report, Table, Tone, counted};
@@ -72,8 +72,8 @@ fn event_text(w: &World, event: &Event) -> String {
     match &event.fact {
         // Tool output is never abbreviated.
         Fact::Printed { text, .. } => format!("| {text}"),
-        Fact::Say { text } => w.plan.text_in(text, Lang::current()).into(),
-        fact => headline_in(fact, &w.names, Lang::current()),
+        Fact::Say { text } => w.plan.localized_text(text).into(),
+        fact => localized_headline(fact, &w.names),
     }
 }
 

@@ -10,7 +10,7 @@ use crate::explain::operations::unfinished;
 use crate::explain::summary::Summary;
 use crate::report::notes::{add_mishaps, add_misses, add_notes, title};
 use crate::report::{MAX_LINES, causes, outages};
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use engine::check::Outcome;
 use engine::trace::MODEL;
 use engine::world::probe::health::Overall;
@@ -324,9 +324,9 @@ impl RunReport<'_> {
 fn add_health(report: &mut Report, w: &World) {
     let mut nodes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for host in w.node_hosts() {
-        let Some(health) = w.health_in(host, Lang::current()) else { continue };
+        let Some(health) = w.health(host) else { continue };
         if health.overall != Overall::Healthy {
-            nodes.entry(health.text(Lang::current())).or_default().push(w.names.host_name(host));
+            nodes.entry(health.text()).or_default().push(w.names.host_name(host));
         }
     }
     if !nodes.is_empty() {

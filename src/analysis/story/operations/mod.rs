@@ -11,8 +11,8 @@ use super::routines::origin;
 use crate::account::operations::Operations;
 use crate::explain::recap::{KeyMoment, Recap};
 use commands::command_lines;
-use engine::base::{Dur, Id as _, Lang, SimTime, tr};
-use engine::trace::text::{Topic, headline_in};
+use engine::base::{Dur, Id as _, SimTime, tr};
+use engine::trace::text::{Topic, localized_headline};
 use engine::trace::{Event, Fact, HostId};
 use engine::world::World;
 use engine::world::journal::FaultKind;
@@ -179,7 +179,7 @@ fn node_event(w: &World, event: &Event) -> NodeEvent {
         Fact::Paused => NodeEventKind::Pause,
         Fact::Resumed => NodeEventKind::Resume,
         Fact::Moved { .. } => NodeEventKind::Move,
-        fact => NodeEventKind::Other(headline_in(fact, &w.names, Lang::current())),
+        fact => NodeEventKind::Other(localized_headline(fact, &w.names)),
     };
     let rank = if has_empty_disk { Rank::Fault } else { rank_of(&event.fact) };
     NodeEvent { at: event.at, node: event.host, kind, rank }

@@ -19,7 +19,7 @@ use crate::cli::overrides::Overrides;
 use crate::cli::progress::{Threads, format_progress, new_job};
 use crate::cli::servers::ServerOptions;
 use crate::cli::signature::{Signed, origin};
-use engine::base::{Dur, Error, Lang, error, text, tr};
+use engine::base::{Dur, Error, error, text, tr};
 use lab::{
     Detector, Goal, Interruption, MeasuredCost, Pauses, TIMEOUTS, TimeoutSearch, Trials,
     add_missing_fault, best_candidate,
@@ -176,7 +176,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     if stopped.is_none() && !measured.iter().any(|m| m.has_result) {
         return Err(explain_missing_failover(&scenario, args.seed));
     }
-    let title = scenario.title_in(Lang::current());
+    let title = scenario.localized_title();
     let mut deployed = vec![version_names(&scenario.plan), deployment_summary(&scenario.plan)];
     deployed.extend(args.overrides.set.iter().map(|it| source.secrets.in_setting(it).to_string()));
     let deployed = deployed.join(&tr!(", ", "，"));

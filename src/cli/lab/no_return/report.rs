@@ -1,7 +1,7 @@
 //! The report of `lab no-return`: when the outcome became certain, and how its odds changed.
 
 use super::NoReturnArgs;
-use engine::base::{Dur, Lang, tr};
+use engine::base::{Dur, tr};
 use engine::check::Violation;
 use lab::{
     Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Operator, Question, Scale, UnfinishedAt,
@@ -110,7 +110,7 @@ impl Odds<'_> {
     }
 
     pub(super) fn subject(&self) -> String {
-        let title = self.question.scenario.title_in(Lang::current());
+        let title = self.question.scenario.localized_title();
         tr!("{title} (seed {})", "{title}（种子 {}）", self.question.seed)
     }
 

@@ -207,7 +207,7 @@ fn compare<'a>(
         Some(case) if !is_stopped => trials.harms(&case.rows)?,
         _ => Vec::new(),
     };
-    let title = scenario.title_in(Lang::current());
+    let title = scenario.localized_title();
     let unknown_rules = lab::no_verdict(&lab::unknown_releases_among(args.compared()));
     Ok(VersionComparison { args, title, cases, unknown_rules, harms, is_stopped })
 }

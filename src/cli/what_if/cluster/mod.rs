@@ -38,14 +38,14 @@ pub(super) fn run(
     job: Job,
 ) -> Result<ExitCode, Error> {
     let lang = args.format.lang();
-    let mut layout = match Layout::of(reading, lang).map_err(join_errors) {
+    let mut layout = match lang.scope(|| Layout::of(reading)).map_err(join_errors) {
         Ok(layout) => layout,
         Err(error) => return partial::report_without_layout(args, reading, present, error),
     };
     layout.version = args.version_of(reading.text);
     layout.flatten_chains();
     if let Some(hosts) = hosts {
-        layout.place(&hosts.name, &hosts.text, lang).map_err(join_errors)?;
+        lang.scope(|| layout.place(&hosts.name, &hosts.text)).map_err(join_errors)?;
     }
     present.lacks_master = is_master_down(&layout);
     if !present.needs_survey(args) {

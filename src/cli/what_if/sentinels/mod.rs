@@ -53,13 +53,13 @@ pub(super) fn run(
     job: Job,
 ) -> Result<ExitCode, Error> {
     let lang = args.format.lang();
-    let mut watch = match Watch::of(reading, lang).map_err(join_errors) {
+    let mut watch = match lang.scope(|| Watch::of(reading)).map_err(join_errors) {
         Ok(watch) => watch,
         Err(error) => return partial::report_without_layout(args, reading, present, error),
     };
     watch.version = args.version_of(reading.text);
     if let Some(hosts) = hosts {
-        watch.place(&hosts.name, &hosts.text, lang).map_err(join_errors)?;
+        lang.scope(|| watch.place(&hosts.name, &hosts.text)).map_err(join_errors)?;
     }
     if args.given_node_timeout.is_some() {
         output::warn(tr!(

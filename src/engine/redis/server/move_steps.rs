@@ -210,7 +210,8 @@ impl Steps {
             fact if format!("{fact:?}").starts_with("SlotMove")
                 || matches!(fact, Fact::DirtySlotsDeleted { .. }) =>
             {
-                let said = crate::trace::text::headline_in(fact, names, crate::base::Lang::En);
+                let said = crate::base::Lang::En
+                    .scope(|| crate::trace::text::localized_headline(fact, names));
                 Some(format!("{} {said}", names.host(event.host)))
             }
             _ => None,

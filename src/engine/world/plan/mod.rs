@@ -106,9 +106,9 @@ impl Plan {
 
     /// Translates one of the plan's strings, falling back to the original if there is no
     /// translation.
-    pub fn text_in<'a>(&'a self, text: &'a str, lang: Lang) -> &'a str {
+    pub fn localized_text<'a>(&'a self, text: &'a str) -> &'a str {
         let translation = || self.translations.iter().find(|[en, _]| en == text);
-        match lang {
+        match Lang::current() {
             Lang::En => text,
             Lang::Zh => translation().map_or(text, |[_, zh]| zh),
         }

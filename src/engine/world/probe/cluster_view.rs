@@ -6,7 +6,7 @@ use super::view::{
     ClusterView, Health, HealthLevel, Issue, NodeView, Observer, Opinion, Process, SlotRun,
     SlotState, fill_lags, health, opinion, role,
 };
-use crate::base::{Dur, Id, Lang};
+use crate::base::{Dur, Id};
 use crate::redis::bus::node::{Flags, Node};
 use crate::redis::bus::{Bus, nodes_conf::flags_text, time::Mstime};
 use crate::redis::repl::LinkState;
@@ -18,8 +18,8 @@ use crate::world::World;
 const SHORT_ID_LEN: usize = 8;
 
 impl World {
-    pub(super) fn view_of_stopped_node(&self, host: HostId, lang: Lang) -> ClusterView {
-        let issues = vec![Issue::ObserverDown(&self.hosts[host].name).text(lang)];
+    pub(super) fn view_of_stopped_node(&self, host: HostId) -> ClusterView {
+        let issues = vec![Issue::ObserverDown(&self.hosts[host].name).text()];
         ClusterView {
             at: self.now(),
             observer: Observer::Node(host),
@@ -35,7 +35,7 @@ impl World {
         }
     }
 
-    pub(super) fn view_of(&self, me: HostId, bus: &Bus, lang: Lang) -> ClusterView {
+    pub(super) fn view_of(&self, me: HostId, bus: &Bus) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
         let now_ms = self.hosts[me].clock.read(self.now()).ms();
         let mut index_of = BTreeMap::new();
@@ -56,7 +56,7 @@ impl World {
         }
         let slots = believed_slots(bus, &nodes, &index_of);
         let state_issue = (!bus.state_ok).then_some(Issue::StateFail);
-        let health = health(&slots, state_issue, bus.current_epoch, lang);
+        let health = health(&slots, state_issue, bus.current_epoch);
         let observer = Observer::Node(me);
         ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
     }
@@ -94,7 +94,7 @@ impl World {
         }
     }
 
-    pub(super) fn true_view(&self, lang: Lang) -> ClusterView {
+    pub(super) fn true_view(&self) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
         self.add_doubts(&mut nodes);
         fill_lags(&mut nodes);
@@ -116,7 +116,7 @@ impl World {
         } else {
             (failing > 0).then_some(Issue::NodesReportFail { failing, up })
         };
-        let health = health(&slots, state_issue, epoch, lang);
+        let health = health(&slots, state_issue, epoch);
         ClusterView {
             at: self.now(),
             observer: Observer::Truth,

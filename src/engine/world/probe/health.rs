@@ -62,24 +62,24 @@ pub struct Health {
 }
 
 impl Health {
-    pub fn described_in(info: &ClusterInfo, lang: Lang) -> Health {
+    pub fn of(info: &ClusterInfo) -> Health {
         let found = Issue::all_in(info);
         let overall = found.last().map_or(Overall::Healthy, Issue::overall);
-        let issues = found.iter().map(|issue| issue.text(lang)).collect();
+        let issues = found.iter().map(|issue| issue.text()).collect();
         Health { overall, issues, hides_a_failure: !info.state_ok && overall != Overall::Unhealthy }
     }
 
-    /// Describes the health and its issues in `lang`. The issues must already have been translated.
-    pub fn text(&self, lang: Lang) -> String {
-        let mut text = self.overall.text().get(lang).to_string();
+    /// Describes the health and its issues. The issues must already have been translated.
+    pub fn text(&self) -> String {
+        let mut text = self.overall.text().get().to_string();
         if !self.issues.is_empty() {
-            let issues = self.issues.join(localized(", ", "，").get(lang));
-            text += &tr!(lang, ": {issues}", "：{issues}");
+            let issues = self.issues.join(localized(", ", "，").get());
+            text += &tr!(": {issues}", "：{issues}");
         }
         if self.hides_a_failure {
             let hidden =
                 localized(" (although the node refuses commands)", "（尽管这个节点拒绝执行命令）");
-            text += hidden.get(lang);
+            text += hidden.get();
         }
         text
     }
@@ -87,7 +87,7 @@ impl Health {
 
 impl fmt::Display for Health {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text(Lang::En))
+        f.write_str(&Lang::En.scope(|| self.text()))
     }
 }
 
@@ -120,16 +120,14 @@ impl Issue {
         }
     }
 
-    fn text(&self, lang: Lang) -> String {
+    fn text(&self) -> String {
         match self {
-            Issue::StateNotOk => tr!(lang, "cluster_state is not ok", "cluster_state 不是 ok"),
+            Issue::StateNotOk => tr!("cluster_state is not ok", "cluster_state 不是 ok"),
             Issue::Uncovered { assigned } => tr!(
-                lang,
                 "not all slots are assigned: {assigned}/{SLOTS}",
                 "还有槽没有分配：{assigned}/{SLOTS}"
             ),
             Issue::FailedSlots(failed) => tr!(
-                lang,
                 "{failed} slots belong to failed nodes",
                 "{failed} 个槽由已下线（FAIL）的节点负责"
             ),
@@ -140,12 +138,12 @@ impl Issue {
 impl World {
     /// Returns the health that a monitor would report after querying this node, or `None` if the
     /// node does not reply.
-    pub fn health_in(&self, host: HostId, lang: Lang) -> Option<Health> {
+    pub fn health(&self, host: HostId) -> Option<Health> {
         if self.hosts.get(host)?.paused {
             return None;
         }
         let info = parse_cluster_info(info_text(self.bus(host)?)).ok()?;
-        Some(Health::described_in(&info, lang))
+        Some(Health::of(&info))
     }
 }
 
@@ -159,7 +157,7 @@ mod tests {
 
     #[test]
     fn misjudges_suspected_and_unassigned_slots() {
-        let of = |i: ClusterInfo| Health::described_in(&i, Lang::En);
+        let of = |i: ClusterInfo| Health::of(&i);
         assert_eq!(of(info(true, 16_384, 0, 0)).overall, Overall::Healthy);
         assert_eq!(of(info(false, 16_384, 0, 5_461)).overall, Overall::Unhealthy);
         // A third of the slots are on PFAIL nodes, yet the cluster still counts as healthy.

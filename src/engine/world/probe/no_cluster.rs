@@ -4,7 +4,7 @@
 use super::view::{
     ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
 };
-use crate::base::{Address, Id, Lang, tr};
+use crate::base::{Address, Id, tr};
 use crate::redis::sentinel::state::{Instance, InstanceFlags, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
@@ -48,7 +48,7 @@ impl World {
         self.plan.nodes.get(host.index()).is_some_and(|n| n.sentinel.is_some())
     }
 
-    pub(super) fn non_cluster_view(&self, observer: Observer, lang: Lang) -> ClusterView {
+    pub(super) fn non_cluster_view(&self, observer: Observer) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
         match observer {
             Observer::Truth => {
@@ -69,7 +69,7 @@ impl World {
             }
             Observer::Node(_) => {}
         }
-        let health = self.non_cluster_health(observer, &nodes, lang);
+        let health = self.non_cluster_health(observer, &nodes);
         ClusterView {
             at: self.now(),
             observer,
@@ -166,7 +166,7 @@ impl World {
     }
 
     /// Assesses the health of the deployment, which should have exactly one running master.
-    fn non_cluster_health(&self, observer: Observer, nodes: &[NodeView], lang: Lang) -> Health {
+    fn non_cluster_health(&self, observer: Observer, nodes: &[NodeView]) -> Health {
         let is_up = |n: &&NodeView| match observer {
             Observer::Truth => n.process == Process::Up,
             Observer::Node(_) => n.opinion == Opinion::Fine,
@@ -186,7 +186,7 @@ impl World {
             issues.push(Issue::SeenAsDown(down));
         }
         let level = issues.iter().map(Issue::level).max().unwrap_or(HealthLevel::Healthy);
-        let issues = issues.iter().map(|issue| issue.text(lang)).collect();
+        let issues = issues.iter().map(|issue| issue.text()).collect();
         let epoch = self.sentinels().map(|(_, s)| s.current_epoch).max().unwrap_or(0);
         Health::without_slots(level, epoch, issues)
     }
@@ -208,18 +208,18 @@ impl Issue {
         }
     }
 
-    fn text(&self, lang: Lang) -> String {
+    fn text(&self) -> String {
         match self {
             Issue::ObserverDown => {
-                tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问")
+                tr!("it is not running and cannot be asked", "它没有运行，无法询问")
             }
-            Issue::NoMaster => tr!(lang, "no master is available", "没有可用的主节点"),
-            Issue::SeveralMasters(n) => tr!(lang, "{n} nodes are masters", "有 {n} 个主节点"),
+            Issue::NoMaster => tr!("no master is available", "没有可用的主节点"),
+            Issue::SeveralMasters(n) => tr!("{n} nodes are masters", "有 {n} 个主节点"),
             Issue::SeenAsDown(1) => {
-                tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线")
+                tr!("a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线")
             }
             Issue::SeenAsDown(n) => {
-                tr!(lang, "a sentinel sees {n} nodes as down", "有哨兵认为 {n} 个节点已下线")
+                tr!("a sentinel sees {n} nodes as down", "有哨兵认为 {n} 个节点已下线")
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
+use crate::base::{Dur, Localized, SimTime, localized, tr};
 use crate::redis::bus::node::{Flags, Row};
 use crate::slot::SLOTS;
 use crate::trace::HostId;
@@ -245,19 +245,14 @@ impl World {
 
     /// Returns the deployment as the observer currently sees it.
     pub fn view(&self, observer: Observer) -> ClusterView {
-        self.view_in(observer, Lang::En)
-    }
-
-    /// Like [`World::view`], with issues in the given language.
-    pub fn view_in(&self, observer: Observer, lang: Lang) -> ClusterView {
         if !self.is_cluster() {
-            return self.non_cluster_view(observer, lang);
+            return self.non_cluster_view(observer);
         }
         match observer {
-            Observer::Truth => self.true_view(lang),
+            Observer::Truth => self.true_view(),
             Observer::Node(host) => match self.bus(host) {
-                Some(bus) => self.view_of(host, bus, lang),
-                None => self.view_of_stopped_node(host, lang),
+                Some(bus) => self.view_of(host, bus),
+                None => self.view_of_stopped_node(host),
             },
         }
     }
@@ -322,7 +317,6 @@ pub(super) fn health(
     slots: &[SlotRun],
     state_issue: Option<Issue<'_>>,
     current_epoch: u64,
-    lang: Lang,
 ) -> Health {
     let count = |state| {
         slots.iter().filter(|r| r.state == state).map(|r| r.last - r.first + 1).sum::<u16>()
@@ -348,7 +342,7 @@ pub(super) fn health(
     } else {
         HealthLevel::Healthy
     };
-    let issues = issues.iter().map(|issue| issue.text(lang)).collect();
+    let issues = issues.iter().map(|issue| issue.text()).collect();
     Health { level, state_ok, slots_assigned, slots_pfail, slots_fail, current_epoch, issues }
 }
 
@@ -365,33 +359,32 @@ pub(super) enum Issue<'a> {
 }
 
 impl Issue<'_> {
-    pub fn text(self, lang: Lang) -> String {
+    pub fn text(self) -> String {
         match self {
             Issue::ObserverDown(name) => {
-                tr!(lang, "{name} is not running and cannot be asked", "{name} 没有运行，无法询问")
+                tr!("{name} is not running and cannot be asked", "{name} 没有运行，无法询问")
             }
-            Issue::StateFail => tr!(lang, "cluster_state is fail", "cluster_state 是 fail"),
-            Issue::NoNodeRuns => tr!(lang, "no node is running", "没有节点在运行"),
+            Issue::StateFail => tr!("cluster_state is fail", "cluster_state 是 fail"),
+            Issue::NoNodeRuns => tr!("no node is running", "没有节点在运行"),
             Issue::NodesReportFail { failing, up } => tr!(
-                lang,
                 "{failing} of {up} running nodes report fail",
                 "{up} 个运行中的节点里有 {failing} 个报告 fail"
             ),
             Issue::FailedSlots(1) => {
-                tr!(lang, "the owner of 1 slot is down", "1 个槽的负责节点已下线")
+                tr!("the owner of 1 slot is down", "1 个槽的负责节点已下线")
             }
             Issue::FailedSlots(n) => {
-                tr!(lang, "the owner of {n} slots is down", "{n} 个槽的负责节点已下线")
+                tr!("the owner of {n} slots is down", "{n} 个槽的负责节点已下线")
             }
-            Issue::UnassignedSlots(1) => tr!(lang, "1 slot has no owner", "1 个槽没有负责节点"),
+            Issue::UnassignedSlots(1) => tr!("1 slot has no owner", "1 个槽没有负责节点"),
             Issue::UnassignedSlots(n) => {
-                tr!(lang, "{n} slots have no owner", "{n} 个槽没有负责节点")
+                tr!("{n} slots have no owner", "{n} 个槽没有负责节点")
             }
             Issue::SuspectedSlots(1) => {
-                tr!(lang, "the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线")
+                tr!("the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线")
             }
             Issue::SuspectedSlots(n) => {
-                tr!(lang, "the owner of {n} slots is suspected", "{n} 个槽的负责节点疑似下线")
+                tr!("the owner of {n} slots is suspected", "{n} 个槽的负责节点疑似下线")
             }
         }
     }

@@ -18,7 +18,7 @@ use self::task::PlanTask;
 use super::coach::WatchedRun;
 use super::transcript::{CommandStatus, exchanges};
 use analysis::{Advice, Case, Diagnosis, Directory, RETRY, Stall, advise};
-use engine::base::{Dur, Lang, Localized, SimTime, localized};
+use engine::base::{Dur, Localized, SimTime, localized};
 use engine::check::Book;
 use engine::rerun::Workers;
 use engine::service::Availability;
@@ -259,7 +259,7 @@ pub(crate) fn needs_time(consultation: &mut Option<Consultation>, run: WatchedRu
 
 /// Returns what has come of the user's action at this time.
 fn status_of(run: WatchedRun<'_>, at: SimTime) -> CommandStatus {
-    let typed = exchanges(run, Lang::En).into_iter().find(|it| it.by_user && it.at == at);
+    let typed = exchanges(run).into_iter().find(|it| it.by_user && it.at == at);
     typed.map_or(CommandStatus::Pending, |typed| typed.status)
 }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::Consultation;
 use crate::player::{ink::Ink, stage::format_clock};
 use analysis::{Advice, Standing};
-use engine::base::{Lang, tr};
+use engine::base::tr;
 
 const MAX_FINDINGS: usize = 3;
 
@@ -43,14 +43,12 @@ impl SheetEntry {
 impl Consultation {
     /// Returns the verdict, the forecast, the plan and the warnings. Once the user has begun with
     /// the plan, returns only the plan.
-    pub fn sheet(&self, lang: Lang) -> Vec<SheetEntry> {
-        lang.scope(|| {
-            let mut sheet = if self.has_begun() { Vec::new() } else { self.verdict() };
-            if let Some(advice) = &self.advice {
-                sheet.extend(self.plan(advice));
-            }
-            sheet
-        })
+    pub fn sheet(&self) -> Vec<SheetEntry> {
+        let mut sheet = if self.has_begun() { Vec::new() } else { self.verdict() };
+        if let Some(advice) = &self.advice {
+            sheet.extend(self.plan(advice));
+        }
+        sheet
     }
 
     fn time(&self) -> String {

@@ -16,7 +16,7 @@ use self::challenges::{Challenges, Evidence};
 use self::review::Review;
 use super::accounts::Accounts;
 use super::stage::{Span, StageFrame};
-use engine::base::{Bilingual, Dur, Error, Lang, SimTime, error};
+use engine::base::{Bilingual, Dur, Error, SimTime, error};
 use engine::world::time_travel::Timeline;
 use scenario::Source;
 
@@ -217,19 +217,19 @@ impl Coach {
     }
 
     /// During a replay, says what was changed and how the harm compares.
-    pub fn replay_caption(&self, lang: Lang) -> Option<Span> {
-        lang.scope(|| self.review.as_ref()?.replay_caption())
+    pub fn replay_caption(&self) -> Option<Span> {
+        self.review.as_ref()?.replay_caption()
     }
 
     pub fn has_menu(&self) -> bool {
         self.open.is_some()
     }
 
-    pub fn menu(&self, lang: Lang) -> Option<Menu> {
-        lang.scope(|| match self.open? {
+    pub fn menu(&self) -> Option<Menu> {
+        match self.open? {
             Topic::Challenges => Some(self.challenges.menu()),
             Topic::Review => self.review.as_ref().map(Review::menu),
-        })
+        }
     }
 
     /// Highlights a row of the menu, or the last one if there are fewer.

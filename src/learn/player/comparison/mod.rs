@@ -21,7 +21,7 @@ use self::scale::Scale;
 use self::survey::{RunSummary, Survey};
 use super::stage::{Cue, FigureRoom, Scene, Span};
 use super::{branch::Branch, ink::Ink, outline::Outline, speed::Speed};
-use engine::base::{Error, Lang, text, tr};
+use engine::base::{Error, text, tr};
 use scenario::{Setting, Source};
 
 /// In what the two runs differ.
@@ -163,29 +163,21 @@ impl Comparison {
     }
 
     /// `room` is for the lanes of one run.
-    pub fn frame(
-        &self,
-        runs: [&Branch; 2],
-        now: i64,
-        room: FigureRoom,
-        lang: Lang,
-    ) -> ComparisonFrame {
-        lang.scope(|| {
-            let mut frame = ComparisonFrame { note: self.note(runs[0]), now, ..Default::default() };
-            match self.summaries.as_ref().zip(self.scale) {
-                Some((summaries, scale)) => {
-                    let scale = scale.including(now);
-                    frame.from = scale.from;
-                    frame.to = scale.to;
-                    self.fill(&mut frame, runs, summaries, room);
-                }
-                None => {
-                    let text = tr!("Simulating both runs…", "正在模拟两次运行…");
-                    frame.caption.push(Span::new(text, Ink::Text));
-                }
+    pub fn frame(&self, runs: [&Branch; 2], now: i64, room: FigureRoom) -> ComparisonFrame {
+        let mut frame = ComparisonFrame { note: self.note(runs[0]), now, ..Default::default() };
+        match self.summaries.as_ref().zip(self.scale) {
+            Some((summaries, scale)) => {
+                let scale = scale.including(now);
+                frame.from = scale.from;
+                frame.to = scale.to;
+                self.fill(&mut frame, runs, summaries, room);
             }
-            frame
-        })
+            None => {
+                let text = tr!("Simulating both runs…", "正在模拟两次运行…");
+                frame.caption.push(Span::new(text, Ink::Text));
+            }
+        }
+        frame
     }
 
     fn fill(
@@ -195,9 +187,8 @@ impl Comparison {
         summaries: &[RunSummary; 2],
         room: FigureRoom,
     ) {
-        let lang = Lang::current();
         let names = names::of(&self.subject, runs);
-        let scenes = runs.map(|run| Scene::new(run.moment(lang)));
+        let scenes = runs.map(|run| Scene::new(run.moment()));
         for index in 0..runs.len() {
             let run = runs[index];
             let time = run.absolute(frame.from)..run.absolute(frame.to);
@@ -229,7 +220,7 @@ impl Comparison {
 
         let [first, second] = [0, 1].map(|index| {
             let run = runs[index];
-            run.moment(lang).run_bar(&self.surveys[index].outline, run.absolute(frame.to))
+            run.moment().run_bar(&self.surveys[index].outline, run.absolute(frame.to))
         });
         frame.bar = Some(first.shared_with(second, frame.from, frame.to));
     }
@@ -238,7 +229,7 @@ impl Comparison {
     fn note(&self, run: &Branch) -> String {
         let seed = run.timeline().world().seed;
         let [mut shared, others] =
-            self.surveys.each_ref().map(|survey| survey.outline.changes(seed, Lang::current()));
+            self.surveys.each_ref().map(|survey| survey.outline.changes(seed));
         shared.retain(|span| others.iter().any(|other| other.text == span.text));
         let mut parts = Vec::from_iter(shared.into_iter().map(|span| span.text));
         parts.push(tr!("two runs", "两次运行"));

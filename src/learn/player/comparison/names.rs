@@ -3,7 +3,7 @@
 use super::Subject;
 use crate::player::stage::{Phrase, format_clock};
 use crate::player::{branch::Branch, ink::Ink};
-use engine::base::{Lang, SimTime, tr};
+use engine::base::{SimTime, tr};
 use engine::world::plan::Action;
 use scenario::{FAULT, Setting, steps};
 
@@ -99,7 +99,7 @@ fn changes_not_in(run: &Branch, shared: &[(SimTime, Action)]) -> Vec<(SimTime, S
     let mut named = Vec::new();
     for together in changes.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)) {
         let actions = Vec::from_iter(together.iter().map(|(_, action)| action));
-        named.push((together[0].0, steps::short_together(&actions, Lang::current())));
+        named.push((together[0].0, steps::short_together(&actions)));
     }
     named
 }

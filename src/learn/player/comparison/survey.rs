@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::player::{branch::Branch, outline::Outline, stage::Scene, totals::Totals};
-use engine::base::{Dur, Error, Lang};
+use engine::base::{Dur, Error};
 use engine::check::recovery::{Ending, Recovery, RunLength, patience, recovery};
 use engine::world::plan::Action;
 use scenario::steps;
@@ -79,7 +79,7 @@ fn recovery_ending(outline: &Outline, run: &Branch) -> Ending {
 fn summary(run: &Branch, outline: &Outline) -> RunSummary {
     let whole = run.totals();
     let totals = Arc::clone(run.totals_at_end().unwrap_or(&whole));
-    let moment = run.moment(Lang::En);
+    let moment = run.moment();
     let plan = moment.timeline.plan();
     let mut changes = Vec::from_iter(plan.steps.iter().map(|step| (step.at, step.action.clone())));
     changes.retain(|(_, action)| steps::changes(action) && !matches!(action, Action::Say { .. }));

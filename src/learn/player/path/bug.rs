@@ -6,7 +6,6 @@ use super::card::{Card, CardBlock, CardChoice, CodeLine, LessonInput, TextPiece}
 use super::exercise_card::goal_line;
 use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::player::ink::Ink;
-use engine::base::Lang;
 use scenario::{Bug, Variant, all_met, with_section};
 
 /// The version of a script that has the mistake. All others are attempts to fix it.
@@ -104,26 +103,26 @@ impl LessonPath {
         self.clock.from = self.lesson.bugs[bug_index].at;
     }
 
-    pub(super) fn bug_card(&self, card: &mut Card, bug_index: usize, lang: Lang) {
+    pub(super) fn bug_card(&self, card: &mut Card, bug_index: usize) {
         let bug = &self.lesson.bugs[bug_index];
-        card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
+        card.heading = with_section(words::BUG.get(), &bug.section);
         match self.attempt.bug.step {
             BugStep::Read => {
-                card.text(bug.text.get(lang), Ink::Voice);
+                card.text(bug.text.get(), Ink::Voice);
                 card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Text));
-                card.button(LessonInput::Enter, words::RUN.get(lang));
+                card.button(LessonInput::Enter, words::RUN.get());
             }
-            BugStep::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get(lang)),
-            BugStep::Ran(version) => self.outcome_card(card, bug, version, lang),
+            BugStep::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get()),
+            BugStep::Ran(version) => self.outcome_card(card, bug, version),
             BugStep::Pick => {
                 card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Bad));
-                card.heading = words::PICK.get(lang).into();
+                card.heading = words::PICK.get().into();
                 card.blocks.push(self.fixes(bug));
-                card.button(LessonInput::Enter, words::RUN.get(lang));
+                card.button(LessonInput::Enter, words::RUN.get());
             }
             BugStep::Fixed(version) => {
                 card.blocks.push(listing(bug, &bug.variants[version], Ink::Good));
-                card.text(bug.because.get(lang), Ink::Voice);
+                card.text(bug.because.get(), Ink::Voice);
             }
         }
     }
@@ -139,25 +138,25 @@ impl LessonPath {
         CardBlock::Choices { choices, highlighted: self.attempt.highlighted }
     }
 
-    fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize, lang: Lang) {
+    fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize) {
         let variant = &bug.variants[version];
         card.cue.pointers.clone_from(&bug.pointers);
         card.cue.has_history = true;
         if !variant.prints.is_empty() {
-            let label = words::PRINTS.get(lang);
+            let label = words::PRINTS.get();
             card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);
         }
         for goal in &self.script_results {
-            card.verdict(goal.ok, &goal_line(goal, None, lang));
+            card.verdict(goal.ok, &goal_line(goal, None));
         }
         if self.is_fixed_by(version) {
             return;
         }
         if let Some(why) = &variant.why {
-            card.text(why.get(lang), Ink::Voice);
+            card.text(why.get(), Ink::Voice);
         }
         let label = if version == ORIGINAL { words::FIX } else { words::TRY_ANOTHER };
-        card.button(LessonInput::Enter, label.get(lang));
+        card.button(LessonInput::Enter, label.get());
     }
 }
 

@@ -8,7 +8,7 @@ use super::card::{Card, CardBlock, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, Stop, words};
 use crate::player::ink::Ink;
 use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, FigureShape, Segment, Span, Texture};
-use engine::base::{Bilingual, Lang};
+use engine::base::Bilingual;
 use engine::world::plan::Plan;
 use scenario::{Dial, NotchRun};
 
@@ -79,27 +79,27 @@ impl LessonPath {
         }
     }
 
-    pub(super) fn dial_card(&self, card: &mut Card, lang: Lang) {
+    pub(super) fn dial_card(&self, card: &mut Card) {
         let Some(dial) = &self.lesson.dial else { return };
-        card.heading = words::DIAL.get(lang).into();
-        card.text(dial.text.get(lang), Ink::Voice);
-        let values = dial.notches.iter().map(|notch| notch.label.get(lang).into()).collect();
-        let label = dial.label.get(lang).into();
+        card.heading = words::DIAL.get().into();
+        card.text(dial.text.get(), Ink::Voice);
+        let values = dial.notches.iter().map(|notch| notch.label.get().into()).collect();
+        let label = dial.label.get().into();
         card.blocks.push(CardBlock::Dial { label, values, chosen: self.attempt.notch });
         if !self.attempt.has_turned {
-            card.button(LessonInput::Enter, words::TURN.get(lang));
+            card.button(LessonInput::Enter, words::TURN.get());
         }
         if let Some(Err(why)) = self.notch_runs.get(&self.attempt.notch) {
-            card.code(why.get(lang).lines().map(String::from), Ink::Bad);
+            card.code(why.get().lines().map(String::from), Ink::Bad);
         }
         card.cue.pointers.clone_from(&dial.pointers);
-        card.cue.figures.push(self.comparison(dial, lang));
+        card.cue.figures.push(self.comparison(dial));
     }
 
     /// Returns a row for each value and a column for each measure.
-    fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
-        let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
-        let mut rows = vec![FigureRow::text(dial.label.get(lang), titles.collect())];
+    fn comparison(&self, dial: &Dial) -> Figure {
+        let titles = dial.readings.iter().map(|it| Span::new(it.label.get(), Ink::Text));
+        let mut rows = vec![FigureRow::text(dial.label.get(), titles.collect())];
         let amounts = (0..dial.notches.len()).map(|notch| self.bar_amount(notch));
         let largest = amounts.max().unwrap_or(0);
         for (notch, value) in dial.notches.iter().enumerate() {
@@ -107,9 +107,9 @@ impl LessonPath {
                 if notch == self.attempt.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
             let part = u128::from(self.bar_amount(notch)) * u128::from(FULL_LENGTH);
             let length = part.div_ceil(largest.max(1).into()) as u32;
-            let text = self.readings(dial, notch, ink, lang);
+            let text = self.readings(dial, notch, ink);
             rows.push(FigureRow {
-                label: format!("{sign} {}", value.label.get(lang)),
+                label: format!("{sign} {}", value.label.get()),
                 gauge: Some(vec![Segment { length, texture: Texture::Solid, ink }]),
                 text,
             });
@@ -127,14 +127,14 @@ impl LessonPath {
         Some(&self.notch_runs.get(&notch)?.as_ref().ok()?.numbers)
     }
 
-    fn readings(&self, dial: &Dial, notch: usize, ink: Ink, lang: Lang) -> Vec<Span> {
+    fn readings(&self, dial: &Dial, notch: usize, ink: Ink) -> Vec<Span> {
         let Some(numbers) = self.numbers(notch) else {
             return vec![Span::new("…", Ink::Faint); dial.readings.len()];
         };
         let mut spans = Vec::new();
         for (reading, &number) in dial.readings.iter().zip(numbers) {
             let ink = if number.is_some() { ink } else { Ink::Warn };
-            spans.push(Span::new(reading.text(number, lang), ink));
+            spans.push(Span::new(reading.text(number), ink));
         }
         spans
     }

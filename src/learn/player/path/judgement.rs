@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::ExerciseAttempt;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::player::{accounts::Accounts, coach::WatchedRun};
-use engine::base::{Dur, Lang, SimTime};
+use engine::base::{Dur, SimTime};
 use engine::trace::Level;
 use engine::world::{plan::Step, time_travel::Timeline};
 use scenario::{Assignment, GoalResult, Mistake, all_met, steps};
@@ -193,7 +193,7 @@ fn tried_commands(assignment: &Assignment, answer: &[Step], end: Dur) -> Vec<Tri
     }
     timeline.seek((formed + end).max(timeline.now()));
     let run = WatchedRun { timeline: &timeline, accounts: &Accounts::default() };
-    let own = exchanges(run, Lang::En).into_iter().filter(|it| it.by_user);
+    let own = exchanges(run).into_iter().filter(|it| it.by_user);
     let command = |(step, exchange): (&Step, CommandExchange)| TriedCommand {
         at: step.at,
         line: line_of(step),

@@ -48,7 +48,7 @@ use self::resume::Stored;
 pub(crate) use self::stop_card::title;
 pub(crate) use self::stops::Stop;
 use self::stops::{ScheduledStop, stops};
-use engine::base::{Dur, Lang, SimTime, tr};
+use engine::base::{Dur, SimTime, tr};
 use engine::world::plan::Plan;
 use scenario::{Assignment, GoalResult, Lesson, Scenario, Source, Truth, all_met, formed_at};
 
@@ -275,9 +275,9 @@ impl LessonPath {
     }
 
     /// Says how to get back the command that the latest input has undone.
-    pub fn undo_note(&self, lang: Lang) -> Option<String> {
+    pub fn undo_note(&self) -> Option<String> {
         let line = self.undone.as_ref()?;
-        Some(tr!(lang, "Undone. To redo it, enter: {line}", "已撤销。要恢复，请再输入：{line}"))
+        Some(tr!("Undone. To redo it, enter: {line}", "已撤销。要恢复，请再输入：{line}"))
     }
 
     fn press_at_stop(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {

@@ -18,19 +18,18 @@ fn describe_accuracy(
     (guess, right): (Truth, Truth),
     given: &str,
     truth: &str,
-    lang: Lang,
 ) -> String {
     if guess == right {
-        return tr!(lang, "Correct: {given}.", "答对了，是{given}。");
+        return tr!("Correct: {given}.", "答对了，是{given}。");
     }
     let said = if prediction.is_right(guess, right) {
-        tr!(lang, "You said {given}, which is close enough.", "你的预测是{given}，在误差范围内。")
+        tr!("You said {given}, which is close enough.", "你的预测是{given}，在误差范围内。")
     } else if prediction.is_close(guess, right) {
-        tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
+        tr!("You said {given}, which is close.", "你的预测是{given}，很接近。")
     } else {
-        you_said(given, lang)
+        you_said(given)
     };
-    tr!(lang, "{said} {truth}", "{said}{truth}")
+    tr!("{said} {truth}", "{said}{truth}")
 }
 
 impl LessonPath {
@@ -80,16 +79,16 @@ impl LessonPath {
         }
     }
 
-    pub(super) fn question_card(&self, card: &mut Card, question: usize, lang: Lang) {
+    pub(super) fn question_card(&self, card: &mut Card, question: usize) {
         let prediction = &self.lesson.predictions[question];
-        card.heading = words::PREDICT.get(lang).into();
+        card.heading = words::PREDICT.get().into();
         card.cue.pointers.clone_from(&self.lesson.predictions[question].question_pointers);
-        card.text(prediction.question.get(lang), Ink::Strong);
+        card.text(prediction.question.get(), Ink::Strong);
         let mut enter = words::ANSWER;
         match &prediction.answer {
             Answer::Choice(all) => {
                 let choice = |index: usize| CardChoice {
-                    pieces: pieces(all[index].text.get(lang)),
+                    pieces: pieces(all[index].text.get()),
                     has_failed: false,
                 };
                 let choices = prediction.order(self.seed()).into_iter().map(choice).collect();
@@ -97,8 +96,8 @@ impl LessonPath {
                     .push(CardBlock::Choices { choices, highlighted: self.attempt.highlighted });
             }
             Answer::Number { measure, near } => {
-                let unit = measure.with_unit(&"", lang);
-                let after = format!("{unit} {}", tolerance(measure, *near, lang)).trim().into();
+                let unit = measure.with_unit(&"");
+                let after = format!("{unit} {}", tolerance(measure, *near)).trim().into();
                 card.blocks.push(CardBlock::Field {
                     text: self.attempt.typed.clone(),
                     is_number: true,
@@ -109,55 +108,55 @@ impl LessonPath {
                 }
             }
         }
-        card.button(LessonInput::Enter, enter.get(lang));
+        card.button(LessonInput::Enter, enter.get());
     }
 
     /// Fills the card for the time after a question.
-    pub(super) fn waiting_card(&self, card: &mut Card, question: usize, lang: Lang) {
+    pub(super) fn waiting_card(&self, card: &mut Card, question: usize) {
         card.cue.pointers.clone_from(&self.lesson.predictions[question].question_pointers);
         if self.truths[question].is_none() {
-            card.heading = words::PREDICT.get(lang).into();
-            card.aside(self.lesson.predictions[question].question.get(lang));
-            if let Some(given) = self.quoted(question, self.given(question), lang) {
-                card.text(&you_said(&given, lang), Ink::Text);
+            card.heading = words::PREDICT.get().into();
+            card.aside(self.lesson.predictions[question].question.get());
+            if let Some(given) = self.quoted(question, self.given(question)) {
+                card.text(&you_said(&given), Ink::Text);
             }
         }
     }
 
-    pub(super) fn answer_card(&self, card: &mut Card, question: usize, lang: Lang) {
+    pub(super) fn answer_card(&self, card: &mut Card, question: usize) {
         let prediction = &self.lesson.predictions[question];
-        card.heading = words::RESULT.get(lang).into();
+        card.heading = words::RESULT.get().into();
         card.cue.pointers.clone_from(&self.lesson.predictions[question].answer_pointers);
-        card.aside(prediction.question.get(lang));
-        let Some(truth) = self.quoted(question, self.truths[question], lang) else {
-            card.text(words::UNDECIDED.get(lang), Ink::Warn);
+        card.aside(prediction.question.get());
+        let Some(truth) = self.quoted(question, self.truths[question]) else {
+            card.text(words::UNDECIDED.get(), Ink::Warn);
             return;
         };
-        let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
+        let truth = tr!("The answer is {truth}.", "正确答案是{truth}。");
         if let Some(both) = self.given(question).zip(self.truths[question])
-            && let Some(given) = self.quoted(question, self.given(question), lang)
+            && let Some(given) = self.quoted(question, self.given(question))
         {
-            let text = describe_accuracy(prediction, both, &given, &truth, lang);
+            let text = describe_accuracy(prediction, both, &given, &truth);
             card.verdict(self.is_right(question), &text);
         } else {
             card.text(&truth, Ink::Strong);
         }
-        card.text(prediction.because.get(lang), Ink::Voice);
+        card.text(prediction.because.get(), Ink::Voice);
     }
 
     /// Returns an answer to a question as a part of a sentence. Choices get quotation marks.
-    fn quoted(&self, question: usize, given: Option<Truth>, lang: Lang) -> Option<String> {
+    fn quoted(&self, question: usize, given: Option<Truth>) -> Option<String> {
         let given = given?;
-        let text = answer(&self.lesson.predictions[question], given, lang)?;
+        let text = answer(&self.lesson.predictions[question], given)?;
         Some(match given {
             Truth::Choice(_) => format!("“{}”", text.trim_end_matches(['.', '。'])),
             // Chinese puts a space between its own characters and a number.
-            _ if lang == Lang::Zh => format!(" {text}"),
+            _ if Lang::current() == Lang::Zh => format!(" {text}"),
             _ => text,
         })
     }
 }
 
-fn you_said(given: &str, lang: Lang) -> String {
-    tr!(lang, "You said {given}.", "你的预测是{given}。")
+fn you_said(given: &str) -> String {
+    tr!("You said {given}.", "你的预测是{given}。")
 }

@@ -6,7 +6,7 @@ use super::card::{Card, LessonInput, ReportFile};
 use super::{LessonPath, words};
 use crate::player::ink::Ink;
 use crate::player::text::seconds;
-use engine::base::{Dur, Lang, tr};
+use engine::base::{Dur, tr};
 use engine::trace::MODEL;
 use scenario::repaired_faults;
 use support::{counted, shell_quote};
@@ -33,33 +33,28 @@ impl ExamReport {
     pub const FORMAT: u32 = 1;
 
     /// Returns the sentences on what a replay cannot confirm.
-    pub fn circumstances(&self, lang: Lang) -> String {
+    pub fn circumstances(&self) -> String {
         let right = self.correct_predictions;
         let count = self.predictions;
         let help = if self.saw_solution {
-            tr!(lang, "The solution was shown.", "看过参考答案。")
+            tr!("The solution was shown.", "看过参考答案。")
         } else {
-            tr!(lang, "Hints: {}.", "用了 {} 条提示。", self.hints)
+            tr!("Hints: {}.", "用了 {} 条提示。", self.hints)
         };
         tr!(
-            lang,
             "Correct predictions: {right} of {count}. {help}",
             "{count} 道预测题，答对 {right} 道。{help}"
         )
     }
 
     /// Returns the line that says whether the incident was solved.
-    pub fn headline(&self, is_solved: bool, lang: Lang) -> String {
+    pub fn headline(&self, is_solved: bool) -> String {
         let seed = self.seed;
-        let commands = lang.scope(|| counted(self.commands.len(), "command", "条命令"));
+        let commands = counted(self.commands.len(), "command", "条命令");
         if is_solved {
-            tr!(
-                lang,
-                "Seed {seed}: solved with {commands}.",
-                "种子 {seed}：已解决，用了 {commands}。"
-            )
+            tr!("Seed {seed}: solved with {commands}.", "种子 {seed}：已解决，用了 {commands}。")
         } else {
-            tr!(lang, "Seed {seed}: not solved.", "种子 {seed}：未解决。")
+            tr!("Seed {seed}: not solved.", "种子 {seed}：未解决。")
         }
     }
 }
@@ -85,18 +80,15 @@ impl LessonPath {
         }
     }
 
-    pub(super) fn report_card(&self, card: &mut Card, lang: Lang) {
+    pub(super) fn report_card(&self, card: &mut Card) {
         let report = self.report();
-        card.heading = words::YOUR_RESULT.get(lang).into();
-        let headline = report.headline(report.solved, lang);
-        let circumstances = report.circumstances(lang);
-        card.text(
-            &tr!(lang, "{headline} {circumstances}", "{headline}{circumstances}"),
-            Ink::Voice,
-        );
+        card.heading = words::YOUR_RESULT.get().into();
+        let headline = report.headline(report.solved);
+        let circumstances = report.circumstances();
+        card.text(&tr!("{headline} {circumstances}", "{headline}{circumstances}"), Ink::Voice);
         let repaired = repaired_faults(self.counted_result.as_ref().map_or(&[], |it| &it.results));
         for (i, fault) in self.assignment.faults.iter().enumerate() {
-            card.verdict(repaired.contains(&i), fault.cause.get(lang));
+            card.verdict(repaired.contains(&i), fault.cause.get());
         }
         let lesson = if self.source.is_built_in() {
             self.lesson.order.to_string()
@@ -104,10 +96,10 @@ impl LessonPath {
             shell_quote(&self.source.shown).to_string()
         };
         let command = ["slotscope", "play", &lesson, "--seed", &self.seed().to_string()].join(" ");
-        let again = tr!(lang, "The same incident again: `{command}`", "重做这次事故：`{command}`");
+        let again = tr!("The same incident again: `{command}`", "重做这次事故：`{command}`");
         card.text(&again, Ink::Text);
-        card.button(LessonInput::Enter, words::CONTINUE.get(lang));
-        card.button(LessonInput::Save, words::SAVE_RESULT.get(lang));
+        card.button(LessonInput::Enter, words::CONTINUE.get());
+        card.button(LessonInput::Save, words::SAVE_RESULT.get());
         card.report = Some(ReportFile {
             stem: format!("{}-seed-{}", self.attempt.lesson, self.seed()),
             text: serde_json::to_string_pretty(&report).unwrap_or_default() + "\n",

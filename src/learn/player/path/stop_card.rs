@@ -5,63 +5,60 @@ use super::{ExerciseAttempt, LessonPath, Stop, words};
 use crate::player::answers::command;
 use crate::player::ink::Ink;
 use crate::player::stage::Phrase;
-use engine::base::{Lang, tr};
+use engine::base::tr;
 use scenario::{CORE_SIGN, Lesson, Pointer, with_section};
 
 /// Returns the title of a lesson, with its number and its section of the textbook.
-pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
-    let name = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+pub(crate) fn title(lesson: &Lesson) -> Phrase {
+    let name = with_section(lesson.title.get(), &lesson.chapter);
     let number = lesson.order;
     let count = library::count();
-    let short = tr!(lang, "Lesson {number} · {name}", "第 {number} 课 · {name}");
+    let short = tr!("Lesson {number} · {name}", "第 {number} 课 · {name}");
     let phrase = if number as usize <= count {
-        let long = tr!(
-            lang,
-            "Lesson {number} of {count} · {name}",
-            "第 {number} 课（共 {count} 课）· {name}"
-        );
+        let long =
+            tr!("Lesson {number} of {count} · {name}", "第 {number} 课（共 {count} 课）· {name}");
         Phrase::new(long, Ink::Strong).or(short)
     } else {
         Phrase::new(short, Ink::Strong)
     };
-    let bare = lesson.title.get(lang);
+    let bare = lesson.title.get();
     phrase.or(format!("{number} · {name}")).or(format!("{number} · {bare}"))
 }
 
 impl LessonPath {
     /// Returns what to show now.
-    pub fn card(&self, attempt: ExerciseAttempt<'_>, lang: Lang) -> Card {
+    pub fn card(&self, attempt: ExerciseAttempt<'_>) -> Card {
         let mut card = Card { progress: (self.index() + 1, self.stops.len()), ..Card::default() };
         if self.clock.is_playing() {
-            card.button(LessonInput::Enter, words::SKIP_AHEAD.get(lang));
+            card.button(LessonInput::Enter, words::SKIP_AHEAD.get());
         }
         match self.stop() {
-            Stop::Bug(i) => self.bug_card(&mut card, i, lang),
-            Stop::Exercise => self.exercise_card(&mut card, attempt, lang),
-            _ if self.clock.is_playing() => self.transition_card(&mut card, lang),
+            Stop::Bug(i) => self.bug_card(&mut card, i),
+            Stop::Exercise => self.exercise_card(&mut card, attempt),
+            _ if self.clock.is_playing() => self.transition_card(&mut card),
             Stop::Goal => {
-                card.heading = words::GOAL.get(lang).into();
-                card.text(self.lesson.goal.get(lang), Ink::Voice);
-                card.button(LessonInput::Enter, words::START.get(lang));
+                card.heading = words::GOAL.get().into();
+                card.text(self.lesson.goal.get(), Ink::Voice);
+                card.button(LessonInput::Enter, words::START.get());
             }
             Stop::Say(i) => {
-                card.text(self.lesson.says[i].text.get(lang), Ink::Voice);
+                card.text(self.lesson.says[i].text.get(), Ink::Voice);
                 self.cue_text(&mut card, i);
             }
-            Stop::Ask(i) => self.question_card(&mut card, i, lang),
-            Stop::Answer(i) => self.answer_card(&mut card, i, lang),
-            Stop::Keys => self.keys_card(&mut card, lang),
-            Stop::Dial => self.dial_card(&mut card, lang),
-            Stop::Report => self.report_card(&mut card, lang),
-            Stop::Summary => self.summary_card(&mut card, lang),
-            Stop::Notes => self.notes_card(&mut card, lang),
-            Stop::Commands => self.commands_card(&mut card, lang),
+            Stop::Ask(i) => self.question_card(&mut card, i),
+            Stop::Answer(i) => self.answer_card(&mut card, i),
+            Stop::Keys => self.keys_card(&mut card),
+            Stop::Dial => self.dial_card(&mut card),
+            Stop::Report => self.report_card(&mut card),
+            Stop::Summary => self.summary_card(&mut card),
+            Stop::Notes => self.notes_card(&mut card),
+            Stop::Commands => self.commands_card(&mut card),
         }
-        self.add_navigation(&mut card, lang);
+        self.add_navigation(&mut card);
         card
     }
 
-    fn add_navigation(&self, card: &mut Card, lang: Lang) {
+    fn add_navigation(&self, card: &mut Card) {
         if card.buttons.is_empty() {
             let label = if self.index() + 1 < self.stops.len() {
                 words::CONTINUE
@@ -70,46 +67,43 @@ impl LessonPath {
             } else {
                 words::ALL_LESSONS
             };
-            card.button(LessonInput::Enter, label.get(lang));
+            card.button(LessonInput::Enter, label.get());
         }
         if let Some(next) = self.core_shortcut() {
-            let label = tr!(
-                lang,
-                "{CORE_SIGN} core path: lesson {next}",
-                "{CORE_SIGN} 核心路线：第 {next} 课"
-            );
+            let label =
+                tr!("{CORE_SIGN} core path: lesson {next}", "{CORE_SIGN} 核心路线：第 {next} 课");
             card.button(LessonInput::Core, &label);
         }
         if self.index() > 0 && self.stop() != Stop::Exercise {
-            card.button(LessonInput::Back, words::BACK.get(lang));
+            card.button(LessonInput::Back, words::BACK.get());
         }
         match self.stop() {
             Stop::Goal if self.takes_undo() => {
-                card.button(LessonInput::Undo, words::OTHER_ATTEMPT.get(lang));
+                card.button(LessonInput::Undo, words::OTHER_ATTEMPT.get());
             }
             Stop::Exercise if card.has_console && self.attempt.can_restore() => {
-                card.button(LessonInput::Undo, words::RESTORE.get(lang));
+                card.button(LessonInput::Undo, words::RESTORE.get());
             }
             Stop::Summary if !self.has_passed() => {
-                card.button(LessonInput::Exercise, words::TO_EXERCISE.get(lang));
+                card.button(LessonInput::Exercise, words::TO_EXERCISE.get());
             }
             _ => {}
         }
         if self.attempt.is_resumed || matches!(self.stop(), Stop::Report | Stop::Summary) {
             let label = if self.is_exam() { words::NEW_INCIDENT } else { words::RESTART };
-            card.button(LessonInput::Restart, label.get(lang));
+            card.button(LessonInput::Restart, label.get());
         }
     }
 
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop
     /// before, because those of the next one might give it away.
-    fn transition_card(&self, card: &mut Card, lang: Lang) {
+    fn transition_card(&self, card: &mut Card) {
         match self.stops[self.index() - 1].stop {
             Stop::Say(i) => {
-                card.aside(self.lesson.says[i].text.get(lang));
+                card.aside(self.lesson.says[i].text.get());
                 self.cue_text(card, i);
             }
-            Stop::Ask(i) => self.waiting_card(card, i, lang),
+            Stop::Ask(i) => self.waiting_card(card, i),
             Stop::Answer(i) => {
                 card.cue.pointers.clone_from(&self.lesson.predictions[i].answer_pointers)
             }
@@ -125,10 +119,10 @@ impl LessonPath {
         card.cue.selected = say.shown.node.unwrap_or_default();
     }
 
-    fn keys_card(&self, card: &mut Card, lang: Lang) {
+    fn keys_card(&self, card: &mut Card) {
         let Some(keys) = &self.lesson.keys else { return };
-        card.heading = words::KEYS.get(lang).into();
-        card.text(keys.text.get(lang), Ink::Voice);
+        card.heading = words::KEYS.get().into();
+        card.text(keys.text.get(), Ink::Voice);
         let text = self.attempt.typed.clone();
         if !text.is_empty() {
             card.cue.pointers.push(Pointer::Key(text.clone()));
@@ -136,35 +130,33 @@ impl LessonPath {
         card.blocks.push(CardBlock::Field { text, is_number: false, after: String::new() });
     }
 
-    fn notes_card(&self, card: &mut Card, lang: Lang) {
-        card.heading = words::NOTES.get(lang).into();
+    fn notes_card(&self, card: &mut Card) {
+        card.heading = words::NOTES.get().into();
         for note in &self.lesson.notes {
-            card.text(&format!("§{} {}", note.section, note.text.get(lang)), Ink::Voice);
+            card.text(&format!("§{} {}", note.section, note.text.get()), Ink::Voice);
         }
     }
 
-    fn commands_card(&self, card: &mut Card, lang: Lang) {
-        card.heading = words::COMMANDS.get(lang).into();
-        let lines = self.lesson.commands.iter().map(|line| command(line.get(lang), lang));
+    fn commands_card(&self, card: &mut Card) {
+        card.heading = words::COMMANDS.get().into();
+        let lines = self.lesson.commands.iter().map(|line| command(line.get()));
         card.code(lines, Ink::Text);
     }
 
-    fn summary_card(&self, card: &mut Card, lang: Lang) {
-        card.heading = words::SUMMARY.get(lang).into();
-        card.text(self.lesson.summary.get(lang), Ink::Voice);
+    fn summary_card(&self, card: &mut Card) {
+        card.heading = words::SUMMARY.get().into();
+        card.text(self.lesson.summary.get(), Ink::Voice);
         if let Some(versions) = &self.lesson.versions {
-            card.text(versions.get(lang), Ink::Text);
+            card.text(versions.get(), Ink::Text);
         }
         let (right, count) = self.score();
         let score = if self.has_passed() {
             tr!(
-                lang,
                 "Correct predictions: {right} of {count}. The exercise is solved.",
                 "{count} 道预测题，答对 {right} 道。练习已完成。"
             )
         } else {
             tr!(
-                lang,
                 "Correct predictions: {right} of {count}. The lesson gets its ✓ once the exercise \
                  is solved.",
                 "{count} 道预测题，答对 {right} 道。做完练习，这一课才会打上 ✓。"

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::{ExerciseAttempt, LessonInput, LessonPath, Stop, solution_lines};
-use engine::base::{Dur, Lang};
+use engine::base::Dur;
 use engine::check::Book;
 use engine::world::World;
 use engine::world::plan::{Plan, Step};
@@ -63,7 +63,7 @@ fn typed(assignment: &Assignment, lines: &str) -> Vec<Step> {
 fn missed(assignment: &Assignment, lines: &str) -> Vec<String> {
     let steps = typed(assignment, lines);
     let results = assignment.check(&steps, steps.last().map_or(Dur::ZERO, |step| step.at));
-    results.iter().filter(|met| !met.ok).map(|met| met.text.get(Lang::En).into()).collect()
+    results.iter().filter(|met| !met.ok).map(|met| met.text.en.clone()).collect()
 }
 
 /// The faults that a task asks for, and that the sweep finds together with the solution.
@@ -73,8 +73,7 @@ const ASKED_FOR: [(usize, &str); 3] = [(2, "kill n2"), (2, "kill n4"), (2, "kill
 /// node, for example.
 fn has_effect(assignment: &Assignment, before: &[Step], fault: &Step) -> bool {
     let (world, _) = replay_steps(&assignment.plan, assignment.seed, before, fault.at);
-    check_faults(&world, vec![fault.action.clone()], Lang::En)
-        .is_ok_and(|it| !it.actions.is_empty())
+    check_faults(&world, vec![fault.action.clone()]).is_ok_and(|it| !it.actions.is_empty())
 }
 
 #[derive(Clone, Copy)]
@@ -306,7 +305,7 @@ fn a_hint_of_the_exam_is_about_a_fault_that_is_left() {
     for (actions, fault) in [(&[][..], &faults[0]), (&actions[..], &faults[2])] {
         let attempt = ExerciseAttempt { actions, now: Dur::secs(40) };
         path.press(LessonInput::Hint, attempt);
-        let card = serde_json::to_string(&path.card(attempt, Lang::En)).expect("JSON");
+        let card = serde_json::to_string(&path.card(attempt)).expect("JSON");
         let start = fault.hints[0].en.split('`').next().unwrap_or_default();
         assert!(card.contains(&format!("Hint 1 of 2: {start}")), "{card}");
     }

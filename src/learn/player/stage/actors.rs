@@ -17,7 +17,7 @@ impl Scene<'_> {
             StageHost::Client(index) => self.world.plan.clients[index].place.zone.as_ref(),
             StageHost::Operator => None,
         };
-        let zone = zone.map(|zone| tr!(self.lang, "zone {zone}", "可用区 {zone}"));
+        let zone = zone.map(|zone| tr!("zone {zone}", "可用区 {zone}"));
         let name = self.name(host);
         Actor {
             host,
@@ -60,7 +60,7 @@ impl Scene<'_> {
     pub(super) fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
         let process = self.node(node).process;
         if !self.was_started(node) {
-            let line = Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint);
+            let line = Phrase::new(tr!("not started", "未启动"), Ink::Faint);
             return Actor {
                 ink: Ink::Faint,
                 lines: vec![line],
@@ -69,7 +69,7 @@ impl Scene<'_> {
         }
         let role = if process.is_down() { localized("down", "宕机") } else { process.text() };
         Actor {
-            role: role.get(self.lang).to_string(),
+            role: role.get().to_string(),
             ink: Ink::Bad,
             lines: self.opinion_line(node).into_iter().collect(),
             ..self.bare_actor(node, ActorKind::Silent, cue)
@@ -114,14 +114,14 @@ impl Scene<'_> {
             self.silent_actor(node, cue)
         } else if self.is_master(node) {
             Actor {
-                role: tr!(self.lang, "master", "主节点"),
+                role: tr!("master", "主节点"),
                 ink: self.colour(node),
                 is_solid: self.shard_of(node).is_some() && !self.refuses_writes(node),
                 ..self.bare_actor(node, ActorKind::Master, cue)
             }
         } else {
             Actor {
-                role: tr!(self.lang, "replica", "从节点"),
+                role: tr!("replica", "从节点"),
                 ink: self.colour(node),
                 ..self.bare_actor(node, ActorKind::Replica, cue)
             }
@@ -136,18 +136,17 @@ impl Scene<'_> {
             actor.lines.insert(position, self.risk_line(writes_at_risk));
         }
         if self.node(node).process == Process::Busy {
-            let text = tr!(self.lang, "busy: a slow command", "被慢命令占用");
-            actor.lines.insert(0, Phrase::new(text, Ink::Warn).or(tr!(self.lang, "busy", "繁忙")));
+            let text = tr!("busy: a slow command", "被慢命令占用");
+            actor.lines.insert(0, Phrase::new(text, Ink::Warn).or(tr!("busy", "繁忙")));
         }
     }
 
     fn risk_line(&self, writes: u64) -> Phrase {
-        let short = tr!(self.lang, "{writes} at risk", "{writes} 可能丢失");
+        let short = tr!("{writes} at risk", "{writes} 可能丢失");
         if writes == 1 {
             return Phrase::new(short, Ink::Warn);
         }
-        Phrase::new(tr!(self.lang, "{writes} writes at risk", "{writes} 条写入可能丢失"), Ink::Warn)
-            .or(short)
+        Phrase::new(tr!("{writes} writes at risk", "{writes} 条写入可能丢失"), Ink::Warn).or(short)
     }
 
     /// Adds the election that a node holds, its epoch where that matters, or a master's timer.

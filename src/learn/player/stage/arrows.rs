@@ -35,7 +35,7 @@ impl Scene<'_> {
             arrows.retain(|arrow| arrow.from != self.operator());
         }
         for MovingSlot { slot, from, to } in self.moving_slots() {
-            let label = tr!(self.lang, "slot {slot}", "槽 {slot}");
+            let label = tr!("slot {slot}", "槽 {slot}");
             arrows.push(message(from, to, label, Ink::Warn));
         }
         if cue.pointers.is_empty() || cue.pointers.iter().any(is_about_messages) {
@@ -113,7 +113,7 @@ impl Scene<'_> {
             let is_drawn = arrows.iter().any(|arrow| arrow.leads(to, from));
             let runs = |node: usize| self.is_node(node) && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
-                let label = tr!(self.lang, "cut", "断开");
+                let label = tr!("cut", "断开");
                 arrows.push(broken_link(from, to, label, Ink::Bad));
             }
         }
@@ -179,7 +179,7 @@ impl Scene<'_> {
         let directions = [(a, b), (b, a)];
         for (from, to) in directions {
             if self.silence(from, to).is_some_and(|silence| is_worrying(&silence)) {
-                let label = tr!(self.lang, "no reply", "没有响应");
+                let label = tr!("no reply", "没有响应");
                 return Some(broken_link(from, to, label, Ink::Warn));
             }
         }

@@ -42,13 +42,13 @@ impl Scene<'_> {
 
     fn agreement_row(&self, master: usize) -> FigureRow {
         let master = self.name(master);
-        let text = tr!(self.lang, "{master} is the master.", "{master} 是主节点。");
-        FigureRow::text(tr!(self.lang, "both sides", "两边"), vec![Span::new(text, Ink::Good)])
+        let text = tr!("{master} is the master.", "{master} 是主节点。");
+        FigureRow::text(tr!("both sides", "两边"), vec![Span::new(text, Ink::Good)])
     }
 
     fn speaker_row(&self, node: usize) -> FigureRow {
         let name = self.name(node);
-        FigureRow::text(tr!(self.lang, "{name}:", "{name}："), self.speech(node))
+        FigureRow::text(tr!("{name}:", "{name}："), self.speech(node))
     }
 
     /// Returns the master that all these nodes name, if none of them misses a peer.

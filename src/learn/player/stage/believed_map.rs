@@ -21,7 +21,7 @@ impl Scene<'_> {
         };
         let ranges = self.compared_ranges(&runs);
         let believer = self.name(host);
-        let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
+        let title = tr!("{believer}'s map", "{believer} 的映射表");
         Some(SlotMap { title, marks: Vec::new(), ranges, lit: false })
     }
 
@@ -77,7 +77,7 @@ impl Scene<'_> {
             }
         }
         if ranges.is_empty() {
-            let none = Span::new(tr!(self.lang, "it has no map", "它没有映射表"), Ink::Faint);
+            let none = Span::new(tr!("it has no map", "它没有映射表"), Ink::Faint);
             ranges.push(all_slots(Fill::Unknown, none));
         }
         ranges

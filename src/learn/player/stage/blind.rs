@@ -26,7 +26,7 @@ impl Scene<'_> {
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
         let mut stage = StageFrame {
             now: self.relative(self.now()).max(0),
-            status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],
+            status: vec![Span::new(tr!("state unknown", "状态未知"), Ink::Faint)],
             maps: map.into_iter().collect(),
             clients: self.client_actors(cue),
             shards: columns
@@ -47,7 +47,7 @@ impl Scene<'_> {
     fn moved_mark(&self, asked: &[Inquiry]) -> Option<SlotMark> {
         let (slot, address) = Inquiry::latest_moved(asked)?;
         let owner = self.name(self.node_at(address)?);
-        let text = tr!(self.lang, "slot {slot} is on {owner}", "槽 {slot} 在 {owner} 上");
+        let text = tr!("slot {slot} is on {owner}", "槽 {slot} 在 {owner} 上");
         let label = Phrase::new(text, Ink::Accent);
         Some(SlotMark { slot: slot.parse().ok()?, label, lit: false })
     }
@@ -73,7 +73,7 @@ impl Scene<'_> {
             self.apply_report(&mut actor, line, report);
         }
         if actor.lines.is_empty() {
-            actor.lines.push(Phrase::new(tr!(self.lang, "not asked", "还没问过"), Ink::Faint));
+            actor.lines.push(Phrase::new(tr!("not asked", "还没问过"), Ink::Faint));
         }
         actor
     }
@@ -85,23 +85,18 @@ impl Scene<'_> {
         Some(match outcome {
             CommandStatus::Pending => {
                 let forms = [
-                    tr!(self.lang, "no reply since {time}", "{time} 起没有响应"),
-                    tr!(self.lang, "no reply", "没有响应"),
+                    tr!("no reply since {time}", "{time} 起没有响应"),
+                    tr!("no reply", "没有响应"),
                 ];
                 Phrase::of(forms, Ink::Warn)
             }
             CommandStatus::Refused => {
-                let forms = [
-                    tr!(self.lang, "unreachable at {time}", "{time} 时连不上"),
-                    tr!(self.lang, "unreachable", "连不上"),
-                ];
+                let forms =
+                    [tr!("unreachable at {time}", "{time} 时连不上"), tr!("unreachable", "连不上")];
                 Phrase::of(forms, Ink::Bad)
             }
             CommandStatus::Done | CommandStatus::Failed => {
-                let forms = [
-                    tr!(self.lang, "replied at {time}", "{time} 时有响应"),
-                    tr!(self.lang, "replied", "有响应"),
-                ];
+                let forms = [tr!("replied at {time}", "{time} 时有响应"), tr!("replied", "有响应")];
                 Phrase::of(forms, Ink::Good)
             }
         })
@@ -111,9 +106,9 @@ impl Scene<'_> {
         actor.kind = kind;
         actor.ink = Ink::Text;
         actor.role = match kind {
-            ActorKind::Master => tr!(self.lang, "master", "主节点"),
-            ActorKind::Sentinel => tr!(self.lang, "sentinel", "哨兵"),
-            _ => tr!(self.lang, "replica", "从节点"),
+            ActorKind::Master => tr!("master", "主节点"),
+            ActorKind::Sentinel => tr!("sentinel", "哨兵"),
+            _ => tr!("replica", "从节点"),
         };
     }
 
@@ -140,8 +135,8 @@ impl Scene<'_> {
         let teller = self.name(report.by);
         let time = format_clock(self.relative(report.at));
         let forms = [
-            tr!(self.lang, "{teller} said {word} at {time}", "{time} 时 {teller} 认为 {word}"),
-            tr!(self.lang, "{teller} said {word}", "{teller} 曾认为 {word}"),
+            tr!("{teller} said {word} at {time}", "{time} 时 {teller} 认为 {word}"),
+            tr!("{teller} said {word}", "{teller} 曾认为 {word}"),
         ];
         Phrase::of(forms, Ink::Bad).or(word)
     }
@@ -160,13 +155,12 @@ impl Scene<'_> {
         let teller = self.name(inquiry.node?);
         let ranges = self.claimed_ranges(&self.claims_in(inquiry)?);
         let time = format_clock(self.relative(inquiry.exchange.at));
-        let title = tr!(self.lang, "{teller} at {time}", "{teller}，{time}");
+        let title = tr!("{teller} at {time}", "{teller}，{time}");
         Some(SlotMap { title, ranges, marks: Vec::new(), lit: false })
     }
 
     fn unknown_map(&self) -> SlotMap {
         let unknown = tr!(
-            self.lang,
             "unknown until a node answers CLUSTER NODES or SLOTS",
             "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到"
         );

@@ -68,18 +68,15 @@ impl Scene<'_> {
             Candidacy::Scheduled { due, rank } => {
                 let wait = Dur::ms(due.since(self.now().min(due)).as_ms()).rounded();
                 vec![
-                    tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
-                    tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),
-                    tr!(self.lang, "in {wait}", "{wait} 后"),
+                    tr!("rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
+                    tr!("asks in {wait}", "{wait} 后拉票"),
+                    tr!("in {wait}", "{wait} 后"),
                 ]
             }
-            Candidacy::Asking => vec![
-                tr!(self.lang, "asks for votes", "请求投票"),
-                tr!(self.lang, "candidate", "候选"),
-            ],
+            Candidacy::Asking => vec![tr!("asks for votes", "请求投票"), tr!("candidate", "候选")],
             Candidacy::Counting { votes, needed } => vec![
-                tr!(self.lang, "has {votes} of {needed} votes", "已得 {votes} 票，需 {needed} 票"),
-                tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
+                tr!("has {votes} of {needed} votes", "已得 {votes} 票，需 {needed} 票"),
+                tr!("{votes}/{needed} votes", "{votes}/{needed} 票"),
             ],
         };
         Phrase::of(forms, Ink::Strong)

@@ -49,7 +49,7 @@ impl Scene<'_> {
     }
 
     fn client_actor(&self, client: usize, cue: &Cue) -> Actor {
-        let role = tr!(self.lang, "client", "客户端");
+        let role = tr!("client", "客户端");
         Actor { role, ..self.bare_actor(client, ActorKind::Client, cue) }
     }
 
@@ -91,35 +91,28 @@ impl Scene<'_> {
 
     fn describe_progress(&self, progress: ClientProgress) -> Phrase {
         match progress {
-            ClientProgress::OnlyReads => {
-                Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)
-            }
-            ClientProgress::Beginning => {
-                Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text)
-            }
+            ClientProgress::OnlyReads => Phrase::new(tr!("only reads", "只读"), Ink::Text),
+            ClientProgress::Beginning => Phrase::new(tr!("writing", "写入中"), Ink::Text),
             ClientProgress::Stalled => {
-                let text = tr!(self.lang, "no write succeeds", "没有写入成功");
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "stalled", "停滞"))
+                let text = tr!("no write succeeds", "没有写入成功");
+                Phrase::new(text, Ink::Warn).or(tr!("stalled", "停滞"))
             }
             ClientProgress::Unconfirmed => {
-                let text = tr!(self.lang, "no write is confirmed", "写入都未获确认");
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "unconfirmed", "未确认"))
+                let text = tr!("no write is confirmed", "写入都未获确认");
+                Phrase::new(text, Ink::Warn).or(tr!("unconfirmed", "未确认"))
             }
             ClientProgress::AllFail => {
-                let text = tr!(self.lang, "all writes fail", "写入全部失败");
-                Phrase::new(text, Ink::Bad).or(tr!(self.lang, "failing", "失败"))
+                let text = tr!("all writes fail", "写入全部失败");
+                Phrase::new(text, Ink::Bad).or(tr!("failing", "失败"))
             }
             ClientProgress::AllSucceed { succeeded } => {
-                let text = tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次");
-                Phrase::new(text, Ink::Text).or(tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"))
+                let text = tr!("{succeeded} writes/s", "每秒写入 {succeeded} 次");
+                Phrase::new(text, Ink::Text).or(tr!("{succeeded}/s", "每秒 {succeeded}"))
             }
             ClientProgress::SomeFail { succeeded, failed } => {
-                let text = tr!(
-                    self.lang,
-                    "{succeeded}/s OK, {failed}/s fail",
-                    "每秒成功 {succeeded}，失败 {failed}"
-                );
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "some fail", "部分失败"))
+                let text =
+                    tr!("{succeeded}/s OK, {failed}/s fail", "每秒成功 {succeeded}，失败 {failed}");
+                Phrase::new(text, Ink::Warn).or(tr!("some fail", "部分失败"))
             }
         }
     }

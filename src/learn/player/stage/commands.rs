@@ -117,8 +117,8 @@ impl Scene<'_> {
             Some(RedirectionLeg::Retry) => (None, Some(way)),
             None => (None, None),
         };
-        let refused = tr!(self.lang, "gets {word}", "收到 {word}");
-        let again = tr!(self.lang, "again", "重发");
+        let refused = tr!("gets {word}", "收到 {word}");
+        let again = tr!("again", "重发");
         let first = Arrow { way: first_way, ..message(client, from, refused, Ink::Warn) };
         let second = Arrow { way: second_way, ..message(client, to, again, Ink::Good) };
         if is_retried { vec![second, first] } else { vec![first] }

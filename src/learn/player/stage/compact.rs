@@ -145,7 +145,7 @@ impl Scene<'_> {
         let mut lines = match state {
             Some(state) if nodes.len() <= MAX_NAMES_WITH_STATE => {
                 let all = &names.forms[0];
-                let both = tr!(self.lang, "{all}: {}", "{all}：{}", state.forms[0]);
+                let both = tr!("{all}: {}", "{all}：{}", state.forms[0]);
                 vec![Phrase::new(both, state.ink).or(all).or(&state.forms[0])]
             }
             Some(state) => vec![state.clone(), names],
@@ -156,10 +156,10 @@ impl Scene<'_> {
             lines.push(self.slot_count(lengths.sum()));
         }
         let role = match first.kind {
-            ActorKind::Master => tr!(self.lang, "masters", "个主节点"),
-            ActorKind::Replica => tr!(self.lang, "replicas", "个从节点"),
-            ActorKind::Sentinel => tr!(self.lang, "sentinels", "个哨兵"),
-            _ => tr!(self.lang, "nodes", "个节点"),
+            ActorKind::Master => tr!("masters", "个主节点"),
+            ActorKind::Replica => tr!("replicas", "个从节点"),
+            ActorKind::Sentinel => tr!("sentinels", "个哨兵"),
+            _ => tr!("nodes", "个节点"),
         };
         Actor {
             name: nodes.len().to_string(),
@@ -200,10 +200,7 @@ impl Scene<'_> {
                 let count = owners.len();
                 last.last = range.last;
                 if count > 1 {
-                    last.owner = Span::new(
-                        tr!(self.lang, "{count} masters", "{count} 个主节点"),
-                        Ink::Faint,
-                    );
+                    last.owner = Span::new(tr!("{count} masters", "{count} 个主节点"), Ink::Faint);
                 }
             } else {
                 owners = BTreeSet::from([range.owner.text.clone()]);

@@ -14,7 +14,7 @@ impl Scene<'_> {
         ComparedRun {
             name,
             headline: self.headline(),
-            maps_name: tr!(self.lang, "slots", "槽"),
+            maps_name: tr!("slots", "槽"),
             writes: self.landed_writes(&maps),
             maps,
             figure: self.figure_to_scale(time.start, time.end, cue),
@@ -43,10 +43,10 @@ impl Scene<'_> {
         let mut headline = if self.is_in_trouble() { self.trouble() } else { self.outcome() };
         let lost = self.totals.lost();
         if lost > 0 {
-            let writes = self.lang.scope(|| counted(lost as usize, "write", "次写入"));
-            let loss = tr!(self.lang, "{writes} lost", "丢失 {writes}");
+            let writes = counted(lost as usize, "write", "次写入");
+            let loss = tr!("{writes} lost", "丢失 {writes}");
             for form in &mut headline.forms {
-                *form = tr!(self.lang, "{form}; {loss}", "{form}；{loss}");
+                *form = tr!("{form}; {loss}", "{form}；{loss}");
             }
             headline.forms.push(loss);
             headline.ink = Ink::Bad;
@@ -55,49 +55,48 @@ impl Scene<'_> {
     }
 
     fn trouble(&self) -> Phrase {
-        let lang = self.lang;
         let has_sentinels = self.world.plan.has_sentinels();
         let state = match self.situation() {
             Situation::Silent(victim) => return self.silence_headline(victim),
             Situation::CutOff(victim) => {
-                tr!(lang, "{} is cut off", "{} 被隔离", self.name(victim))
+                tr!("{} is cut off", "{} 被隔离", self.name(victim))
             }
             Situation::Suspected(victim) => {
-                tr!(lang, "{} is suspected", "{} 被怀疑下线", self.name(victim))
+                tr!("{} is suspected", "{} 被怀疑下线", self.name(victim))
             }
             Situation::Failed(victim) => {
                 let verdict = if has_sentinels { "ODOWN" } else { "FAIL" };
-                tr!(lang, "{} is marked {verdict}", "{} 被标记为 {verdict}", self.name(victim))
+                tr!("{} is marked {verdict}", "{} 被标记为 {verdict}", self.name(victim))
             }
             Situation::Voting { candidate, .. } => {
-                tr!(lang, "{} asks for votes", "{} 请求投票", self.name(candidate))
+                tr!("{} asks for votes", "{} 请求投票", self.name(candidate))
             }
             Situation::Promoting { leader, .. } => {
-                tr!(lang, "{} leads the failover", "{} 主持故障转移", self.name(leader))
+                tr!("{} leads the failover", "{} 主持故障转移", self.name(leader))
             }
             Situation::ShardLost(victim) => {
-                tr!(lang, "nothing can replace {}", "没有节点能接替 {}", self.name(victim))
+                tr!("nothing can replace {}", "没有节点能接替 {}", self.name(victim))
             }
             Situation::NoMajority(victim) => {
-                tr!(lang, "too few votes to replace {}", "票数不足，无法接替 {}", self.name(victim))
+                tr!("too few votes to replace {}", "票数不足，无法接替 {}", self.name(victim))
             }
             _ if self.service.has_two_masters() => {
-                tr!(lang, "two masters accept writes", "两个主节点都在接受写入")
+                tr!("two masters accept writes", "两个主节点都在接受写入")
             }
-            _ if self.is_down() => tr!(lang, "writes are down", "无法写入"),
+            _ if self.is_down() => tr!("writes are down", "无法写入"),
             Situation::Won { winner, .. }
             | Situation::Recovered { winner, .. }
             | Situation::Returned { winner, .. } => {
                 let name = self.name(winner);
-                tr!(lang, "{name} took over, but writes fail", "{name} 已接管，但写入仍失败")
+                tr!("{name} took over, but writes fail", "{name} 已接管，但写入仍失败")
             }
-            _ => tr!(lang, "writes fail", "写入失败"),
+            _ => tr!("writes fail", "写入失败"),
         };
         let Some(outage) = self.availability.open_outage() else {
             return Phrase::new(state, Ink::Warn);
         };
         let length = outage.span.length().rounded();
-        let whole = tr!(lang, "{state}; outage of {length} so far", "{state}；已不可用 {length}");
+        let whole = tr!("{state}; outage of {length} so far", "{state}；已不可用 {length}");
         Phrase::of([whole, state], Ink::Warn)
     }
 
@@ -108,27 +107,25 @@ impl Scene<'_> {
             // A typed fault begins a microsecond after the time on the clock.
             let time =
                 super::format_clock((self.now().since(failover.began) + Dur::ms(1)).0 as i64);
-            forms.push(tr!(self.lang, "{name} has been silent for {time}", "{name} 已沉默 {time}"));
+            forms.push(tr!("{name} has been silent for {time}", "{name} 已沉默 {time}"));
         }
-        forms.push(tr!(self.lang, "{name} is silent", "{name} 没有响应"));
+        forms.push(tr!("{name} is silent", "{name} 没有响应"));
         Phrase::of(forms, Ink::Warn)
     }
 
     /// Names the latest failover or outage, while writes are served.
     fn outcome(&self) -> Phrase {
-        let lang = self.lang;
         let last_outage = self.availability.outages.last().map(|outage| outage.span);
         let is_latest = |at: SimTime| last_outage.is_none_or(|outage| outage.from <= at);
         if let Some(takeover) = self.totals.takeovers.last().filter(|it| is_latest(it.at)) {
             let name = &takeover.by;
-            let short = tr!(lang, "{name} took over", "{name} 已接管");
+            let short = tr!("{name} took over", "{name} 已接管");
             let Some(length) = takeover.outage.filter(|length| length.0 > 0).map(Dur::rounded)
             else {
                 return Phrase::new(short, Ink::Text);
             };
-            let whole =
-                tr!(lang, "{short} after an outage of {length}", "{short}，不可用 {length}");
-            let medium = tr!(lang, "{short}; outage {length}", "{short}，不可用 {length}");
+            let whole = tr!("{short} after an outage of {length}", "{short}，不可用 {length}");
+            let medium = tr!("{short}; outage {length}", "{short}，不可用 {length}");
             return Phrase::of([whole, medium, short], Ink::Text);
         }
         let Some(length) = last_outage.map(|outage| outage.length().rounded()) else {
@@ -136,8 +133,8 @@ impl Scene<'_> {
             let ink = if status.ink == Ink::Good { Ink::Faint } else { status.ink };
             return Phrase::new(status.text, ink);
         };
-        let short = tr!(lang, "served again", "已恢复");
-        let whole = tr!(lang, "{short} after an outage of {length}", "{short}，不可用 {length}");
+        let short = tr!("served again", "已恢复");
+        let whole = tr!("{short} after an outage of {length}", "{short}，不可用 {length}");
         Phrase::of([whole, short], Ink::Text)
     }
 }

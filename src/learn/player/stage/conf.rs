@@ -58,14 +58,14 @@ impl Scene<'_> {
             }
         }
         let sentinel = self.name(node);
-        file_rows(&tr!(self.lang, "{sentinel}'s file", "{sentinel} 的配置"), lines)
+        file_rows(&tr!("{sentinel}'s file", "{sentinel} 的配置"), lines)
     }
 
     /// Says who a peer in the file of `owner` really is.
     fn peer_note(&self, peer: usize, owner: usize) -> Span {
         let sentinel = self.name(peer);
         if peer == owner {
-            Span::new(tr!(self.lang, " ← {sentinel} itself", " ← {sentinel} 自己"), Ink::Bad)
+            Span::new(tr!(" ← {sentinel} itself", " ← {sentinel} 自己"), Ink::Bad)
         } else {
             Span::new(format!(" ← {sentinel}"), Ink::Faint)
         }

@@ -46,14 +46,14 @@ impl Scene<'_> {
         let received =
             Segment { length: FULL_LENGTH - missing.length, texture: Texture::Solid, ink };
         let behind = match gap {
-            0 => Span::new(tr!(self.lang, "has all of it", "已全部收到"), Ink::Good),
+            0 => Span::new(tr!("has all of it", "已全部收到"), Ink::Good),
             _ => {
                 let bytes = format_bytes(gap);
-                Span::new(tr!(self.lang, "is {bytes} behind", "落后 {bytes}"), Ink::Warn)
+                Span::new(tr!("is {bytes} behind", "落后 {bytes}"), Ink::Warn)
             }
         };
         let bytes = format_bytes(written);
-        let sent = Span::new(tr!(self.lang, "has written {bytes}", "已写入 {bytes}"), Ink::Text);
+        let sent = Span::new(tr!("has written {bytes}", "已写入 {bytes}"), Ink::Text);
         Some(vec![
             bar(self.name(master), vec![full_segment(ink)], sent),
             bar(self.name(replica), vec![received, missing], behind),
@@ -62,7 +62,7 @@ impl Scene<'_> {
 
     fn memory_label(&self, node: usize) -> String {
         let name = self.name(node);
-        tr!(self.lang, "memory of {name}", "{name} 的内存")
+        tr!("memory of {name}", "{name} 的内存")
     }
 
     pub(super) fn memory_rows(&self, node: usize) -> Vec<FigureRow> {
@@ -75,13 +75,13 @@ impl Scene<'_> {
             0 => FigureRow::text(label, vec![Span::new(format_bytes(used), Ink::Text)]),
             limit if used >= limit => {
                 let max = format_bytes(limit);
-                let text = tr!(self.lang, "full: {max}", "已满：{max}");
+                let text = tr!("full: {max}", "已满：{max}");
                 bar(label, vec![full_segment(Ink::Bad)], Span::new(text, Ink::Bad))
             }
             limit => {
                 let bytes = format_bytes(used);
                 let max = format_bytes(limit);
-                let text = tr!(self.lang, "{bytes} of {max}", "已用 {bytes}，上限 {max}");
+                let text = tr!("{bytes} of {max}", "已用 {bytes}，上限 {max}");
                 let filled = segment(used, limit, Texture::Solid, Ink::Accent);
                 bar(label, vec![filled], Span::new(text, Ink::Accent))
             }
@@ -93,12 +93,12 @@ impl Scene<'_> {
         let waiting: u64 =
             self.client_hosts().map(|client| self.pending_commands(client, node) as u64).sum();
         let (text, ink) = match waiting {
-            0 => (tr!(self.lang, "empty", "空"), Ink::Faint),
-            1 => (tr!(self.lang, "1 command waits", "1 条命令在等待"), Ink::Text),
-            _ => (tr!(self.lang, "{waiting} commands wait", "{waiting} 条命令在等待"), Ink::Warn),
+            0 => (tr!("empty", "空"), Ink::Faint),
+            1 => (tr!("1 command waits", "1 条命令在等待"), Ink::Text),
+            _ => (tr!("{waiting} commands wait", "{waiting} 条命令在等待"), Ink::Warn),
         };
         let name = self.name(node);
-        let label = tr!(self.lang, "queue of {name}", "{name} 的队列");
+        let label = tr!("queue of {name}", "{name} 的队列");
         let filled = segment(waiting, LONG_QUEUE, Texture::Hatched, Ink::Warn);
         vec![bar(label, vec![filled], Span::new(text, ink))]
     }
@@ -143,23 +143,19 @@ impl Scene<'_> {
         } else {
             localized("   ← so it would start empty", "   ← 所以下次启动时没有数据")
         };
-        Span::new(text.get(self.lang), Ink::Accent)
+        Span::new(text.get(), Ink::Accent)
     }
 
     fn describe_contents(&self, contents: Contents<'_>) -> Span {
         match contents {
-            Contents::NoProcess => {
-                Span::new(tr!(self.lang, "gone with the process", "随进程消失"), Ink::Bad)
-            }
-            Contents::NoFile => Span::new(tr!(self.lang, "no file", "没有文件"), Ink::Faint),
+            Contents::NoProcess => Span::new(tr!("gone with the process", "随进程消失"), Ink::Bad),
+            Contents::NoFile => Span::new(tr!("no file", "没有文件"), Ink::Faint),
             Contents::Keys(data) => self.describe_keys(data),
-            Contents::EmptyLog => Span::new(tr!(self.lang, "0 keys", "0 个键"), Ink::Warn),
+            Contents::EmptyLog => Span::new(tr!("0 keys", "0 个键"), Ink::Warn),
             Contents::EveryWrite => {
-                Span::new(tr!(self.lang, "every write so far", "到目前为止的每次写入"), Ink::Text)
+                Span::new(tr!("every write so far", "到目前为止的每次写入"), Ink::Text)
             }
-            Contents::BeingWritten => {
-                Span::new(tr!(self.lang, "being written", "正在写入"), Ink::Text)
-            }
+            Contents::BeingWritten => Span::new(tr!("being written", "正在写入"), Ink::Text),
         }
     }
 
@@ -172,7 +168,7 @@ impl Scene<'_> {
             let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();
             names.sort();
             let names = names.join("  ");
-            text = tr!(self.lang, "{text}: {names}", "{text}：{names}");
+            text = tr!("{text}: {names}", "{text}：{names}");
         }
         Span::new(text, if count == 0 { Ink::Warn } else { Ink::Text })
     }

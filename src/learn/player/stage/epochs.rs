@@ -18,11 +18,11 @@ impl Scene<'_> {
     pub(super) fn epoch_line(&self, node: usize) -> Option<Phrase> {
         let epoch = self.own_epoch(node)?;
         let long = if self.successor(node).is_some() && !self.is_master(node) {
-            tr!(self.lang, "older claim: epoch {epoch}", "旧的声明：纪元 {epoch}")
+            tr!("older claim: epoch {epoch}", "旧的声明：纪元 {epoch}")
         } else {
-            tr!(self.lang, "config epoch {epoch}", "配置纪元 {epoch}")
+            tr!("config epoch {epoch}", "配置纪元 {epoch}")
         };
-        Some(Phrase::new(long, Ink::Strong).or(tr!(self.lang, "epoch {epoch}", "纪元 {epoch}")))
+        Some(Phrase::new(long, Ink::Strong).or(tr!("epoch {epoch}", "纪元 {epoch}")))
     }
 
     /// Whether the node claims the slots of another master, or has just won or lost them unplanned.

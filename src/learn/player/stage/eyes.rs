@@ -35,7 +35,7 @@ impl Scene<'_> {
                 actor.timer = None;
             }
             if let Some(truth) = self.correction(actor.host, belief) {
-                actor.state = Some(Phrase::new(tr!(self.lang, "stale", "过时"), Ink::Warn));
+                actor.state = Some(Phrase::new(tr!("stale", "过时"), Ink::Warn));
                 actor.foot = Some(truth);
                 stale += 1;
             }
@@ -55,13 +55,13 @@ impl Scene<'_> {
         let mut ranges = maps.iter().flat_map(|map| &map.ranges);
         let verdict = match stale {
             0 if ranges.any(|range| range.fill == Fill::Stale) => {
-                Span::new(tr!(self.lang, "stale map", "映射表已过时"), Ink::Warn)
+                Span::new(tr!("stale map", "映射表已过时"), Ink::Warn)
             }
-            0 => Span::new(tr!(self.lang, "nothing stale", "没有过时"), Ink::Faint),
-            _ => Span::new(tr!(self.lang, "{stale} stale", "{stale} 处过时"), Ink::Warn),
+            0 => Span::new(tr!("nothing stale", "没有过时"), Ink::Faint),
+            _ => Span::new(tr!("{stale} stale", "{stale} 处过时"), Ink::Warn),
         };
         let observer = self.name(eyes);
-        let whose = tr!(self.lang, "as {observer} sees it", "{observer} 的视角");
+        let whose = tr!("as {observer} sees it", "{observer} 的视角");
         vec![Span::new(whose, Ink::Accent), verdict]
     }
 
@@ -70,16 +70,14 @@ impl Scene<'_> {
         let observer = self.name(eyes);
         let Some(words) = self.own_words(eyes) else {
             let text = tr!(
-                self.lang,
                 "{observer} is not running, so it believes nothing.",
                 "{observer} 没有运行，所以什么也不知道。"
             );
             return vec![Span::new(text, Ink::Accent)];
         };
         let words = words.trim_end();
-        let quotation = tr!(self.lang, "{observer}: “{words}”", "{observer}：“{words}”");
+        let quotation = tr!("{observer}: “{words}”", "{observer}：“{words}”");
         let legend = tr!(
-            self.lang,
             "The picture shows what {observer} believes, and ≠ marks the truth where it is wrong.",
             "画面是 {observer} 眼中的样子，它弄错的地方用 ≠ 标出实际情况。"
         );
@@ -98,9 +96,9 @@ impl Scene<'_> {
     fn describe_targets(&self, masters: &[usize]) -> String {
         let masters = self.names(masters);
         if masters.is_empty() {
-            tr!(self.lang, "I know no master.", "我不知道主节点是谁。")
+            tr!("I know no master.", "我不知道主节点是谁。")
         } else {
-            tr!(self.lang, "My writes go to {masters}.", "我的写入发给 {masters}。")
+            tr!("My writes go to {masters}.", "我的写入发给 {masters}。")
         }
     }
 
@@ -149,7 +147,7 @@ impl Scene<'_> {
             Role::Unknown => (ActorKind::Unknown, localized("unknown", "不认识"), Ink::Faint),
         };
         let mut actor = Actor {
-            role: role.get(self.lang).to_string(),
+            role: role.get().to_string(),
             ink,
             is_solid: kind == ActorKind::Master && belief.opinion == Opinion::Fine,
             ..self.bare_actor(node, kind, cue)
@@ -157,17 +155,17 @@ impl Scene<'_> {
         let (verdict, ink) = self.verdict(belief.opinion);
         let line = match belief.opinion {
             Opinion::Unknown => return actor,
-            Opinion::Fine => Phrase::new(tr!(self.lang, "seems fine", "看起来正常"), Ink::Text),
+            Opinion::Fine => Phrase::new(tr!("seems fine", "看起来正常"), Ink::Text),
             Opinion::Stranger => Phrase::new(&verdict, ink),
             Opinion::Suspected => {
                 actor.role.clone_from(&verdict);
-                Phrase::new(tr!(self.lang, "seems down", "疑似下线"), ink)
+                Phrase::new(tr!("seems down", "疑似下线"), ink)
             }
             Opinion::Failed => {
                 actor.role.clone_from(&verdict);
                 actor.kind = ActorKind::Silent;
                 actor.ink = Ink::Bad;
-                Phrase::new(tr!(self.lang, "has failed", "已下线"), Ink::Bad)
+                Phrase::new(tr!("has failed", "已下线"), Ink::Bad)
             }
         };
         actor.lines.push(line);
@@ -183,7 +181,7 @@ impl Scene<'_> {
     /// Names the master that a replica is said to copy.
     pub(super) fn copy_line(&self, master: usize) -> Phrase {
         let master = self.name(master);
-        Phrase::new(tr!(self.lang, "copy of {master}", "{master} 的副本"), Ink::Faint)
+        Phrase::new(tr!("copy of {master}", "{master} 的副本"), Ink::Faint)
     }
 
     /// Returns the mark for a belief that is stale.
@@ -202,18 +200,16 @@ impl Scene<'_> {
             && !is_doubted
         {
             let successor = self.name(successor);
-            return Some(tr!(self.lang, "{successor} took over", "{successor} 已接替"));
+            return Some(tr!("{successor} took over", "{successor} 已接替"));
         }
         match belief.opinion {
-            Opinion::Fine if process == Process::Paused => {
-                Some(tr!(self.lang, "it is frozen", "它被暂停了"))
-            }
-            Opinion::Fine if !process.runs() => Some(tr!(self.lang, "it is down", "它已宕机")),
+            Opinion::Fine if process == Process::Paused => Some(tr!("it is frozen", "它被暂停了")),
+            Opinion::Fine if !process.runs() => Some(tr!("it is down", "它已宕机")),
             _ if !self.is_responsive(node) => None,
             _ if is_leader && belief.role != Role::Master => {
-                Some(tr!(self.lang, "it is master", "它是主节点"))
+                Some(tr!("it is master", "它是主节点"))
             }
-            Opinion::Suspected | Opinion::Failed => Some(tr!(self.lang, "it runs", "它在运行")),
+            Opinion::Suspected | Opinion::Failed => Some(tr!("it runs", "它在运行")),
             Opinion::Unknown | Opinion::Stranger => None,
             Opinion::Fine => {
                 let master = self.master_of(node)?;
@@ -223,7 +219,7 @@ impl Scene<'_> {
                     return None;
                 }
                 let master = self.name(master);
-                Some(tr!(self.lang, "it copies {master}", "它在复制 {master}"))
+                Some(tr!("it copies {master}", "它在复制 {master}"))
             }
         }
     }

@@ -58,7 +58,7 @@ enum WriteFate {
 impl Scene<'_> {
     pub(super) fn followed_write(&self) -> Option<&FollowedWrite> {
         let find = || {
-            exchanges(self.watched_run(), self.lang).into_iter().rev().find_map(|exchange| {
+            exchanges(self.watched_run()).into_iter().rev().find_map(|exchange| {
                 let key = written_key(&words_of(exchange.request.as_ref()?))?;
                 Some(FollowedWrite { exchange, key })
             })
@@ -149,7 +149,7 @@ impl Scene<'_> {
         let FollowedWrite { exchange, key } = self.followed_write()?;
         let WriteRoute { mut stations, last_node } = self.route(key, exchange)?;
         if exchange.status == CommandStatus::Failed {
-            stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
+            stations.push(Span::new(tr!("not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {
             stations.push(self.describe_fate(self.fate(effect, last_node)));
         }
@@ -178,7 +178,7 @@ impl Scene<'_> {
         let mut stations = Vec::new();
         if self.is_cluster() {
             let slot = key_slot(key);
-            stations.push(Span::new(tr!(self.lang, "slot {slot}", "槽 {slot}"), Ink::Text));
+            stations.push(Span::new(tr!("slot {slot}", "槽 {slot}"), Ink::Text));
         }
         let mut node = self.target_node(exchange)?;
         for hop in &exchange.redirects {
@@ -191,7 +191,7 @@ impl Scene<'_> {
             CommandStatus::Failed => self.station(node, error_code(reply), Ink::Warn),
             CommandStatus::Pending | CommandStatus::Refused => {
                 let node = self.name(node);
-                Span::new(tr!(self.lang, "{node}: no reply", "{node}：没有响应"), Ink::Warn)
+                Span::new(tr!("{node}: no reply", "{node}：没有响应"), Ink::Warn)
             }
         });
         Some(WriteRoute { stations, last_node: node })
@@ -200,7 +200,7 @@ impl Scene<'_> {
     fn station(&self, node: usize, reply: &str, ink: Ink) -> Span {
         let node = self.name(node);
         let reply = shortened(reply, MAX_REPLY);
-        Span::new(tr!(self.lang, "{node}: {reply}", "{node}：{reply}"), ink)
+        Span::new(tr!("{node}: {reply}", "{node}：{reply}"), ink)
     }
 
     fn fate(&self, effect: &CommandWrite, acknowledger: usize) -> WriteFate {
@@ -244,39 +244,36 @@ impl Scene<'_> {
 
     fn describe_fate(&self, fate: WriteFate) -> Span {
         let (text, ink) = match fate {
-            WriteFate::NoChange => (tr!(self.lang, "no change", "没有改动"), Ink::Text),
-            WriteFate::Deleted => (tr!(self.lang, "deleted", "已删除"), Ink::Good),
+            WriteFate::NoChange => (tr!("no change", "没有改动"), Ink::Text),
+            WriteFate::Deleted => (tr!("deleted", "已删除"), Ink::Good),
             WriteFate::DeletedExceptOn(holders) => {
                 let names = self.names(&holders);
-                let text =
-                    tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它");
+                let text = tr!("deleted, but it is on {names}", "已删除，但 {names} 上有它");
                 (text, Ink::Warn)
             }
-            WriteFate::Expired => (tr!(self.lang, "expired", "已过期"), Ink::Text),
-            WriteFate::Gone => (
-                tr!(self.lang, "gone: no running node has it", "没了：运行中的节点都没有它"),
-                Ink::Bad,
-            ),
+            WriteFate::Expired => (tr!("expired", "已过期"), Ink::Text),
+            WriteFate::Gone => {
+                (tr!("gone: no running node has it", "没了：运行中的节点都没有它"), Ink::Bad)
+            }
             WriteFate::MissingOnNewMaster { holders, master } => {
                 let names = self.names(&holders);
                 let master = self.name(master);
                 let text = tr!(
-                    self.lang,
                     "only on {names}, not on the new master {master}",
                     "只在 {names} 上，新的主节点 {master} 没有它"
                 );
                 (text, Ink::Bad)
             }
             WriteFate::OnlyOn(node) => {
-                (tr!(self.lang, "only on {}", "只在 {} 上", self.name(node)), Ink::Warn)
+                (tr!("only on {}", "只在 {} 上", self.name(node)), Ink::Warn)
             }
             WriteFate::MovedTo(holders) => {
                 let names = self.names(&holders);
-                (tr!(self.lang, "now on {names}", "现在在 {names} 上"), Ink::Good)
+                (tr!("now on {names}", "现在在 {names} 上"), Ink::Good)
             }
             WriteFate::CopiedTo(holders) => {
                 let copies = self.names(&holders);
-                (tr!(self.lang, "copied to {copies}", "已复制到 {copies}"), Ink::Good)
+                (tr!("copied to {copies}", "已复制到 {copies}"), Ink::Good)
             }
         };
         Span::new(text, ink)

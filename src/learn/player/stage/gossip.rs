@@ -63,8 +63,8 @@ impl Scene<'_> {
             return Vec::new();
         };
         let name = self.name(newcomer);
-        let told = tr!(self.lang, "I know {name}", "我认识 {name}");
-        let contact = tr!(self.lang, "so I PING", "主动 PING");
+        let told = tr!("I know {name}", "我认识 {name}");
+        let contact = tr!("so I PING", "主动 PING");
         let way = self.way_after(self.now().since(at));
         let lit = pointed.is_some();
         vec![
@@ -88,12 +88,12 @@ impl Scene<'_> {
         let mut rows = Vec::new();
         for (teller, known) in by_teller {
             let known = self.names(&known);
-            let label = tr!(self.lang, "{name} knows {known}", "{name} 认识 {known}");
+            let label = tr!("{name} knows {known}", "{name} 认识 {known}");
             let source = match teller.map(|teller| self.name(teller)) {
                 Some(teller) => {
-                    tr!(self.lang, "from the gossip of {teller}", "来自 {teller} 的 gossip")
+                    tr!("from the gossip of {teller}", "来自 {teller} 的 gossip")
                 }
-                None => tr!(self.lang, "through a MEET", "通过 MEET"),
+                None => tr!("through a MEET", "通过 MEET"),
             };
             rows.push(FigureRow { label, gauge: None, text: vec![Span::new(source, Ink::Text)] });
         }

@@ -116,7 +116,7 @@ impl Inquiry {
 impl Scene<'_> {
     /// Returns what the learner has typed so far, oldest first.
     pub(super) fn inquiries(&self) -> Vec<Inquiry> {
-        let all = exchanges(self.watched_run(), self.lang).into_iter();
+        let all = exchanges(self.watched_run()).into_iter();
         all.filter(|exchange| exchange.by_user).map(|exchange| self.inquiry(exchange)).collect()
     }
 

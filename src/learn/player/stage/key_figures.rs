@@ -22,8 +22,8 @@ impl Scene<'_> {
             sum.push(Span::new(format!(" → {}", self.name(owner)), self.colour(owner)));
         }
         vec![
-            FigureRow::text(tr!(self.lang, "key", "键"), self.key_spans(key, &tag)),
-            FigureRow::text(tr!(self.lang, "slot", "槽"), sum),
+            FigureRow::text(tr!("key", "键"), self.key_spans(key, &tag)),
+            FigureRow::text(tr!("slot", "槽"), sum),
         ]
     }
 
@@ -32,11 +32,8 @@ impl Scene<'_> {
         if tag.len() < key.len()
             && let Some((before, after)) = key.split_once(&format!("{{{tag}}}"))
         {
-            let note = tr!(
-                self.lang,
-                "   has a tag, and only the tag is hashed",
-                "   有哈希标签，只对标签求哈希"
-            );
+            let note =
+                tr!("   has a tag, and only the tag is hashed", "   有哈希标签，只对标签求哈希");
             return vec![
                 Span::new(format!("{before}{{"), Ink::Faint),
                 Span::new(tag, Ink::Voice),
@@ -44,11 +41,8 @@ impl Scene<'_> {
                 Span::new(note, Ink::Text),
             ];
         }
-        let note = tr!(
-            self.lang,
-            "   has no tag, so the whole key is hashed",
-            "   没有哈希标签，对整个键求哈希"
-        );
+        let note =
+            tr!("   has no tag, so the whole key is hashed", "   没有哈希标签，对整个键求哈希");
         vec![Span::new(key, Ink::Voice), Span::new(note, Ink::Text)]
     }
 }

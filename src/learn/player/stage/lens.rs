@@ -39,7 +39,7 @@ impl Scene<'_> {
         let owner = self.shard_for(slot).map(|shard| self.shards()[shard].master);
         let holders = moving.as_ref().map_or(Vec::from_iter(owner), |it| vec![it.from, it.to]);
         Some(SlotLens {
-            name: tr!(self.lang, "Slot {slot}", "槽 {slot}"),
+            name: tr!("Slot {slot}", "槽 {slot}"),
             title: moving.map(|moving| self.describe_move(&moving)),
             slot,
             cells,
@@ -58,9 +58,8 @@ impl Scene<'_> {
         let is_taken = self.shard_for(slot).is_some_and(|shard| self.shards()[shard].master == to);
         let [from, to] = [from, to].map(|node| self.name(node));
         if is_taken {
-            let short = tr!(self.lang, "belongs to {to}", "已属于 {to}");
+            let short = tr!("belongs to {to}", "已属于 {to}");
             let long = tr!(
-                self.lang,
                 "{short}, but is still marked as migrating on {from}",
                 "{short}，但 {from} 上仍标记为迁出中"
             );
@@ -68,9 +67,8 @@ impl Scene<'_> {
         }
         // The keys on the target say nothing about the progress, because new keys are written
         // there.
-        let short = tr!(self.lang, "is moving from {from} to {to}", "正从 {from} 迁往 {to}");
-        let long =
-            tr!(self.lang, "{short} · keys left to move: {left}", "{short} · 还有 {left} 个键要迁");
+        let short = tr!("is moving from {from} to {to}", "正从 {from} 迁往 {to}");
+        let long = tr!("{short} · keys left to move: {left}", "{short} · 还有 {left} 个键要迁");
         Phrase::of([long, short], Ink::Warn)
     }
 
@@ -82,9 +80,9 @@ impl Scene<'_> {
             keys.push(format!("{KEY_SIGN} {}", key_name(key.as_bytes())));
         }
         match count - named {
-            0 if count == 0 => keys.push(tr!(self.lang, "no keys", "没有键")),
+            0 if count == 0 => keys.push(tr!("no keys", "没有键")),
             0 => {}
-            more => keys.push(tr!(self.lang, "and {more} more", "另有 {more} 个")),
+            more => keys.push(tr!("and {more} more", "另有 {more} 个")),
         }
         LensPart { holder: Span::new(self.name(node), self.colour(node)), keys }
     }

@@ -40,7 +40,7 @@ impl Scene<'_> {
         let believed = Vec::from_iter(cue.pointers.iter().filter_map(|it| self.pointed_map(it)));
         if !believed.is_empty() {
             maps.truncate(1);
-            maps[0].title = tr!(self.lang, "actual", "实际");
+            maps[0].title = tr!("actual", "实际");
             maps[0].ranges = self.actual_ranges();
         }
         maps.extend(believed);
@@ -49,7 +49,7 @@ impl Scene<'_> {
 
     fn actual_ranges(&self) -> Vec<SlotRange> {
         if self.world.servers().next().is_none() {
-            let down = tr!(self.lang, "no node is running", "没有节点在运行");
+            let down = tr!("no node is running", "没有节点在运行");
             return vec![all_slots(Fill::Unserved, Span::new(down, Ink::Bad))];
         }
         let is_served = |run: &SlotRun, owner: usize| {
@@ -94,7 +94,7 @@ impl Scene<'_> {
             let runs = self.world.view(Observer::Node(HostId::new(speaker))).slots;
             let is_served = |_: &SlotRun, owner| side.contains(&owner) && self.is_serving(owner);
             let name = self.name(speaker);
-            let title = tr!(self.lang, "{name}'s side", "{name} 一侧");
+            let title = tr!("{name}'s side", "{name} 一侧");
             maps.push(plain_map(
                 title,
                 runs.iter().map(|run| self.range(run, is_served)).collect(),
@@ -129,24 +129,24 @@ impl Scene<'_> {
         let has = |fill| stage.maps.iter().flat_map(|map| &map.ranges).any(|it| it.fill == fill);
         let mut notes = Vec::new();
         if stage.maps.len() > 1 && stage.wall.is_some() && !stage.maps[1].lit {
-            notes.push(tr!(self.lang, "each side has its own map", "每一侧都有自己的映射表"));
+            notes.push(tr!("each side has its own map", "每一侧都有自己的映射表"));
         }
         if has(Fill::Stale) {
-            notes.push(tr!(self.lang, "≠ is out of date", "≠ 表示已过时"));
+            notes.push(tr!("≠ is out of date", "≠ 表示已过时"));
         }
         if has(Fill::Unserved) {
-            notes.push(tr!(self.lang, "hatched slots are not served", "斜线表示无法服务"));
+            notes.push(tr!("hatched slots are not served", "斜线表示无法服务"));
         }
         if stage.writes.iter().any(|write| write.failed) {
-            notes.push(tr!(self.lang, "× is a failed write", "× 是失败的写入"));
+            notes.push(tr!("× is a failed write", "× 是失败的写入"));
         } else if !stage.writes.is_empty() {
-            notes.push(tr!(self.lang, "a dot is a write", "每个点是一次写入"));
+            notes.push(tr!("a dot is a write", "每个点是一次写入"));
         }
         let mut forms = vec![
             ["16,384".into()].iter().chain(&notes).cloned().collect::<Vec<String>>().join(" · "),
         ];
         forms.extend((1..=notes.len()).rev().map(|count| notes[..count].join(" · ")));
-        let name = tr!(self.lang, "Hash slots", "哈希槽");
+        let name = tr!("Hash slots", "哈希槽");
         self.is_cluster().then(|| PartTitle { name, note: Phrase::of(forms, Ink::Faint) })
     }
 
@@ -165,7 +165,7 @@ impl Scene<'_> {
         let mut marks = self.pointed_slots(cue);
         for MovingSlot { slot, from, to } in self.moving_slots() {
             let [from, to] = [from, to].map(|node| self.name(node));
-            let text = tr!(self.lang, "slot {slot}: {from} → {to}", "槽 {slot}：{from} → {to}");
+            let text = tr!("slot {slot}: {from} → {to}", "槽 {slot}：{from} → {to}");
             let label = Phrase::new(text, Ink::Warn).or(slot.to_string());
             match marks.iter_mut().find(|mark| mark.slot == slot) {
                 Some(mark) => mark.label = label,
@@ -203,7 +203,7 @@ impl Scene<'_> {
                 Pointer::Key(key) => key_slot(key.as_bytes()),
                 _ => continue,
             };
-            let label = Phrase::new(tr!(self.lang, "slot {slot}", "槽 {slot}"), Ink::Voice);
+            let label = Phrase::new(tr!("slot {slot}", "槽 {slot}"), Ink::Voice);
             marks.push(SlotMark { slot, label: label.or(slot.to_string()), lit: true });
         }
         marks
@@ -234,7 +234,7 @@ impl Scene<'_> {
     pub(super) fn believed_range(&self, first: u16, last: u16, owner: Option<usize>) -> SlotRange {
         let (fill, owner) = match owner.filter(|&owner| self.is_node(owner)) {
             Some(owner) => (Fill::Served, Span::new(self.name(owner), self.colour(owner))),
-            None => (Fill::Unassigned, Span::new(tr!(self.lang, "no owner", "未分配"), Ink::Faint)),
+            None => (Fill::Unassigned, Span::new(tr!("no owner", "未分配"), Ink::Faint)),
         };
         SlotRange { first, last, fill, owner }
     }

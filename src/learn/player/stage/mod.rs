@@ -75,7 +75,7 @@ use super::{accounts::Accounts, ink::Ink, totals::Totals};
 use crate::player::coach::WatchedRun;
 use crate::player::typed_commands::TypedCommands;
 use analysis::{FailoverEvent, FailoverRecord, Operations, Prospect};
-use engine::base::{Bytes, Dur, Lang, SimTime, tr};
+use engine::base::{Bytes, Dur, SimTime, tr};
 use engine::service::{Availability, Service};
 use engine::trace::{Event, HostId};
 use engine::world::probe::lanes::Lanes;
@@ -138,7 +138,6 @@ pub(crate) struct RunMoment<'a> {
     pub typed: &'a TypedCommands,
     pub lanes: &'a Lanes,
     pub accounts: &'a Accounts,
-    pub lang: Lang,
 }
 
 /// What is going on at a moment.
@@ -150,7 +149,6 @@ pub(crate) struct Scene<'a> {
     /// They include the future, as far as it is known.
     failovers: Vec<Arc<FailoverRecord>>,
     accounts: &'a Accounts,
-    lang: Lang,
     /// The simulated time for which a message stays visible: see [`Scene::play_at`].
     message_time: Dur,
     view: ClusterView,
@@ -192,9 +190,8 @@ impl<'a> Scene<'a> {
             lanes: moment.lanes,
             failovers: moment.accounts.failovers(moment.timeline),
             accounts: moment.accounts,
-            lang: moment.lang,
             message_time: Dur::ZERO,
-            view: world.view_in(Observer::Truth, moment.lang),
+            view: world.view(Observer::Truth),
             service,
             availability,
             totals: moment.accounts.totals(moment.timeline),
@@ -277,13 +274,13 @@ impl<'a> Scene<'a> {
         if let Some(conf) = self.world.plan.nodes.iter().find_map(|node| node.sentinel.as_ref()) {
             let quorum = match self.quorum() {
                 Some(quorum) if !cue.is_blind => {
-                    tr!(self.lang, "quorum {quorum}", "法定人数 {quorum}")
+                    tr!("quorum {quorum}", "法定人数 {quorum}")
                 }
                 _ => String::new(),
             };
             let groups = Vec::from_iter(conf.masters.iter().map(|master| master.name.as_str()));
-            titles.sentinels = Some(title(tr!(self.lang, "Sentinels", "哨兵"), quorum));
-            titles.servers = Some(title(tr!(self.lang, "Servers", "数据节点"), groups.join(" ")));
+            titles.sentinels = Some(title(tr!("Sentinels", "哨兵"), quorum));
+            titles.servers = Some(title(tr!("Servers", "数据节点"), groups.join(" ")));
         }
         titles
     }

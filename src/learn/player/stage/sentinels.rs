@@ -59,11 +59,11 @@ impl Scene<'_> {
             return self.silent_sentinel(node, cue);
         }
         let actor = Actor {
-            role: tr!(self.lang, "sentinel", "哨兵"),
+            role: tr!("sentinel", "哨兵"),
             ..self.bare_actor(node, ActorKind::Sentinel, cue)
         };
         let Some(group) = main_group(view) else {
-            let line = Phrase::new(tr!(self.lang, "no master", "未监控"), Ink::Faint);
+            let line = Phrase::new(tr!("no master", "未监控"), Ink::Faint);
             return Actor { state: Some(line.clone()), lines: vec![line], ..actor };
         };
         let verdict = self.master_verdict(view, group);
@@ -88,8 +88,8 @@ impl Scene<'_> {
 
     fn silent_sentinel(&self, node: usize, cue: &Cue) -> Actor {
         let actor = self.silent_actor(node, cue);
-        let text = tr!(self.lang, "cannot vote", "无法投票");
-        let line = Phrase::new(text, Ink::Faint).or(NO_VOTE.get(self.lang));
+        let text = tr!("cannot vote", "无法投票");
+        let line = Phrase::new(text, Ink::Faint).or(NO_VOTE.get());
         Actor { lines: vec![line], state: Some(Phrase::new(&actor.role, actor.ink)), ..actor }
     }
 
@@ -121,7 +121,7 @@ impl Scene<'_> {
     fn describe_master_verdict(&self, verdict: MasterVerdict, name: &str) -> Phrase {
         match verdict {
             MasterVerdict::Tilt => {
-                let text = tr!(self.lang, "TILT: stands by", "TILT：暂不行动");
+                let text = tr!("TILT: stands by", "TILT：暂不行动");
                 Phrase::new(text, Ink::Warn).or("TILT")
             }
             MasterVerdict::Odown => Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN"),
@@ -129,16 +129,16 @@ impl Scene<'_> {
             MasterVerdict::SilentFor(silence) => {
                 let time = format_clock(silence.0 as i64);
                 let forms = [
-                    tr!(self.lang, "{name} silent for {time}", "{name} 已 {time} 无响应"),
-                    tr!(self.lang, "{name} silent {time}", "{name} 无响应 {time}"),
-                    tr!(self.lang, "{name} silent", "{name} 无响应"),
+                    tr!("{name} silent for {time}", "{name} 已 {time} 无响应"),
+                    tr!("{name} silent {time}", "{name} 无响应 {time}"),
+                    tr!("{name} silent", "{name} 无响应"),
                 ];
                 Phrase::of(forms, Ink::Warn)
             }
             MasterVerdict::Up => {
                 let forms = [
-                    tr!(self.lang, "master {name} is up", "主节点 {name} 正常"),
-                    tr!(self.lang, "{name} is up", "{name} 正常"),
+                    tr!("master {name} is up", "主节点 {name} 正常"),
+                    tr!("{name} is up", "{name} 正常"),
                 ];
                 Phrase::of(forms, Ink::Text)
             }
@@ -148,30 +148,30 @@ impl Scene<'_> {
     fn describe_election_part(&self, part: ElectionPart<'_>) -> Phrase {
         match part {
             ElectionPart::Leader => {
-                let text = tr!(self.lang, "leads the failover", "主持故障转移");
-                Phrase::new(text, Ink::Strong).or(tr!(self.lang, "leader", "领头"))
+                let text = tr!("leads the failover", "主持故障转移");
+                Phrase::new(text, Ink::Strong).or(tr!("leader", "领头"))
             }
             ElectionPart::VotedForItself(leader) => {
-                let text = tr!(self.lang, "voted for itself", "投给了自己");
-                Phrase::new(text, Ink::Strong).or(tr!(self.lang, "vote: {leader}", "投 {leader}"))
+                let text = tr!("voted for itself", "投给了自己");
+                Phrase::new(text, Ink::Strong).or(tr!("vote: {leader}", "投 {leader}"))
             }
             ElectionPart::VotedFor(leader) => self.vote_line(leader),
-            ElectionPart::NoVote => Phrase::new(NO_VOTE.get(self.lang), Ink::Faint),
+            ElectionPart::NoVote => Phrase::new(NO_VOTE.get(), Ink::Faint),
             ElectionPart::KnowsItselfAmong(known) => {
                 let forms = [
-                    tr!(self.lang, "knows {known}, one is itself", "认识 {known} 个，包括自己"),
-                    tr!(self.lang, "knows itself", "认识自己"),
+                    tr!("knows {known}, one is itself", "认识 {known} 个，包括自己"),
+                    tr!("knows itself", "认识自己"),
                 ];
                 Phrase::of(forms, Ink::Warn)
             }
             ElectionPart::Knows(1) => {
-                let text = tr!(self.lang, "knows 1 other", "认识 1 个其他哨兵");
+                let text = tr!("knows 1 other", "认识 1 个其他哨兵");
                 Phrase::new(text, Ink::Faint).or(self.knows(1))
             }
             ElectionPart::Knows(known) => {
                 let forms = [
-                    tr!(self.lang, "knows {known} other sentinels", "认识 {known} 个其他哨兵"),
-                    tr!(self.lang, "knows {known} others", "认识 {known} 个哨兵"),
+                    tr!("knows {known} other sentinels", "认识 {known} 个其他哨兵"),
+                    tr!("knows {known} others", "认识 {known} 个哨兵"),
                     self.knows(known),
                 ];
                 Phrase::of(forms, Ink::Faint)

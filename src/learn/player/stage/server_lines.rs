@@ -15,8 +15,8 @@ impl Scene<'_> {
         lines.extend(self.redirection_line(node));
         lines.extend(self.known_nodes(node));
         if self.is_refusing(node) {
-            let text = tr!(self.lang, "refuses commands", "拒绝命令");
-            lines.push(Phrase::new(text, Ink::Bad).or(tr!(self.lang, "refuses", "拒绝")));
+            let text = tr!("refuses commands", "拒绝命令");
+            lines.push(Phrase::new(text, Ink::Bad).or(tr!("refuses", "拒绝")));
         }
         if let Some(by) = self.successor(node) {
             lines.push(self.replacement_line(by));
@@ -28,7 +28,7 @@ impl Scene<'_> {
             lines.extend(keys);
             lines.push(self.slot_count(slots.into()));
         } else if self.is_cluster() && lines.is_empty() {
-            lines.push(Phrase::new(tr!(self.lang, "no slots", "没有槽"), Ink::Faint));
+            lines.push(Phrase::new(tr!("no slots", "没有槽"), Ink::Faint));
         } else {
             lines.extend(keys);
         }
@@ -38,11 +38,11 @@ impl Scene<'_> {
     pub(super) fn replica_lines(&self, node: usize) -> Vec<Phrase> {
         let mut lines = Vec::from_iter(self.redirection_line(node));
         if self.lanes.at(node, self.now()).syncing {
-            let text = tr!(self.lang, "loading a full copy", "正在全量同步");
-            lines.push(Phrase::new(text, Ink::Accent).or(tr!(self.lang, "syncing", "同步中")));
+            let text = tr!("loading a full copy", "正在全量同步");
+            lines.push(Phrase::new(text, Ink::Accent).or(tr!("syncing", "同步中")));
         } else if let Some(bytes) = self.lasting_lag(node) {
             let text = self.lag_text(bytes);
-            lines.push(Phrase::new(text, Ink::Warn).or(tr!(self.lang, "behind", "落后")));
+            lines.push(Phrase::new(text, Ink::Warn).or(tr!("behind", "落后")));
         }
         lines.extend(self.suspicion_line(node));
         lines.push(self.link_line(node));
@@ -62,33 +62,33 @@ impl Scene<'_> {
             Opinion::Failed => {
                 let (verdict, ink) = self.verdict(Opinion::Failed);
                 let text = if self.is_cluster() {
-                    tr!(self.lang, "{verdict}: masters agree", "{verdict}：主节点已认定")
+                    tr!("{verdict}: masters agree", "{verdict}：主节点已认定")
                 } else {
-                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：客观下线")
+                    tr!("{verdict}: quorum agrees", "{verdict}：客观下线")
                 };
                 Phrase::new(text, ink).or(verdict)
             }
             Opinion::Suspected => {
                 let (verdict, ink) = self.verdict(Opinion::Suspected);
                 let text = if self.is_cluster() {
-                    tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线")
+                    tr!("{verdict}: suspected", "{verdict}：疑似下线")
                 } else {
-                    tr!(self.lang, "{verdict}: suspected", "{verdict}：主观下线")
+                    tr!("{verdict}: suspected", "{verdict}：主观下线")
                 };
                 Phrase::new(text, ink).or(verdict)
             }
             _ if view.process == Process::Starting => {
-                Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn)
+                Phrase::new(tr!("loading", "加载中"), Ink::Warn)
             }
             _ if self.is_responsive(node) => return None,
             _ if self.is_cluster() => {
-                let text = tr!(self.lang, "not yet suspected", "还没被怀疑");
-                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "silent", "无响应"))
+                let text = tr!("not yet suspected", "还没被怀疑");
+                Phrase::new(text, Ink::Warn).or(tr!("silent", "无响应"))
             }
             _ if self.world.plan.has_sentinels() => {
-                Phrase::new(tr!(self.lang, "not yet SDOWN", "尚未判定下线"), Ink::Warn)
+                Phrase::new(tr!("not yet SDOWN", "尚未判定下线"), Ink::Warn)
             }
-            _ => Phrase::new(tr!(self.lang, "no reply", "没有响应"), Ink::Bad),
+            _ => Phrase::new(tr!("no reply", "没有响应"), Ink::Bad),
         })
     }
 
@@ -97,15 +97,15 @@ impl Scene<'_> {
         if let Some(redirection) = redirections.iter().find(|it| it.from == node) {
             let word = redirection.word;
             let target = self.name(redirection.to);
-            let text = tr!(self.lang, "{word}: go to {target}", "{word}：去找 {target}");
+            let text = tr!("{word}: go to {target}", "{word}：去找 {target}");
             return Some(Phrase::new(text, Ink::Warn).or(word));
         }
         let is_asked_again = redirections.iter().any(|it| it.to == node && it.is_retried);
         if !is_asked_again {
             return None;
         }
-        let text = tr!(self.lang, "gets the second try", "收到重发的请求");
-        Some(Phrase::new(text, Ink::Good).or(tr!(self.lang, "2nd try", "重发")))
+        let text = tr!("gets the second try", "收到重发的请求");
+        Some(Phrase::new(text, Ink::Good).or(tr!("2nd try", "重发")))
     }
 
     /// Returns `None` if the node serves slots, or is part of a shard and knows all others.
@@ -113,8 +113,8 @@ impl Scene<'_> {
         let table_size = self.world.bus(HostId::new(node))?.nodes.order().len();
         let others = table_size - 1;
         if others == 0 {
-            let text = tr!(self.lang, "knows nobody", "不认识任何节点");
-            return Some(Phrase::new(text, Ink::Warn).or(tr!(self.lang, "alone", "孤立")));
+            let text = tr!("knows nobody", "不认识任何节点");
+            return Some(Phrase::new(text, Ink::Warn).or(tr!("alone", "孤立")));
         }
         let buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
         let largest_table = buses.map(|bus| bus.nodes.order().len()).max();
@@ -126,23 +126,19 @@ impl Scene<'_> {
         }
         Some(match others {
             1 => {
-                let text = tr!(self.lang, "knows 1 other", "认识 1 个节点");
+                let text = tr!("knows 1 other", "认识 1 个节点");
                 Phrase::new(text, Ink::Text).or(self.knows(1))
             }
             _ if knows_all => {
                 let forms = [
-                    tr!(
-                        self.lang,
-                        "no slots, knows {others} others",
-                        "没有槽，认识 {others} 个节点"
-                    ),
-                    tr!(self.lang, "no slots, knows {others}", "无槽，认识 {others} 个"),
-                    tr!(self.lang, "no slots", "没有槽"),
+                    tr!("no slots, knows {others} others", "没有槽，认识 {others} 个节点"),
+                    tr!("no slots, knows {others}", "无槽，认识 {others} 个"),
+                    tr!("no slots", "没有槽"),
                 ];
                 Phrase::of(forms, Ink::Text)
             }
             _ => {
-                let text = tr!(self.lang, "knows {others} others", "认识 {others} 个节点");
+                let text = tr!("knows {others} others", "认识 {others} 个节点");
                 Phrase::new(text, Ink::Text).or(self.knows(others))
             }
         })
@@ -159,10 +155,10 @@ impl Scene<'_> {
             let names = self.names(&nodes);
             let count = nodes.len();
             let forms = [
-                tr!(self.lang, "suspects {names}", "怀疑 {names}"),
-                tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
-                tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
-                tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
+                tr!("suspects {names}", "怀疑 {names}"),
+                tr!("suspects {count} nodes", "怀疑 {count} 个节点"),
+                tr!("{names}: PFAIL", "{names}：PFAIL"),
+                tr!("suspects {count}", "怀疑 {count} 个"),
             ];
             return Some(Phrase::of(forms, Ink::Warn));
         }
@@ -174,8 +170,8 @@ impl Scene<'_> {
         let names = self.names(&failed);
         let count = failed.len();
         let forms = [
-            tr!(self.lang, "sees {names} as FAIL", "认为 {names} 已下线"),
-            tr!(self.lang, "sees {count} FAIL", "{count} 个已下线"),
+            tr!("sees {names} as FAIL", "认为 {names} 已下线"),
+            tr!("sees {count} FAIL", "{count} 个已下线"),
         ];
         Some(Phrase::of(forms, Ink::Bad))
     }
@@ -219,20 +215,11 @@ impl Scene<'_> {
     fn link_line(&self, replica: usize) -> Phrase {
         let name = self.node(replica).master.as_deref().unwrap_or_default();
         let forms = if self.node(replica).link == Some(true) {
-            [
-                tr!(self.lang, "copy of {name}", "{name} 的副本"),
-                tr!(self.lang, "of {name}", "复制 {name}"),
-            ]
+            [tr!("copy of {name}", "{name} 的副本"), tr!("of {name}", "复制 {name}")]
         } else if self.master_of(replica).is_some_and(|master| !self.is_lagging(replica, master)) {
-            [
-                tr!(self.lang, "connecting to {name}", "正在连接 {name}"),
-                tr!(self.lang, "connecting", "连接中"),
-            ]
+            [tr!("connecting to {name}", "正在连接 {name}"), tr!("connecting", "连接中")]
         } else {
-            [
-                tr!(self.lang, "no link to {name}", "与 {name} 断开"),
-                tr!(self.lang, "no link", "断开"),
-            ]
+            [tr!("no link to {name}", "与 {name} 断开"), tr!("no link", "断开")]
         };
         Phrase::of(forms, Ink::Faint)
     }
@@ -240,42 +227,42 @@ impl Scene<'_> {
     fn replacement_line(&self, successor: usize) -> Phrase {
         let successor = self.name(successor);
         let forms = [
-            tr!(self.lang, "replaced by {successor}", "由 {successor} 接替"),
-            tr!(self.lang, "now {successor}", "{successor} 接替"),
+            tr!("replaced by {successor}", "由 {successor} 接替"),
+            tr!("now {successor}", "{successor} 接替"),
         ];
         Phrase::of(forms, Ink::Faint)
     }
 
     pub(super) fn lag_text(&self, bytes: u64) -> String {
         let bytes = format_bytes(bytes);
-        tr!(self.lang, "{bytes} behind", "落后 {bytes}")
+        tr!("{bytes} behind", "落后 {bytes}")
     }
 
     pub(super) fn key_count(&self, keys: u64) -> String {
         match keys {
-            1 => tr!(self.lang, "1 key", "1 个键"),
-            _ => tr!(self.lang, "{keys} keys", "{keys} 个键"),
+            1 => tr!("1 key", "1 个键"),
+            _ => tr!("{keys} keys", "{keys} 个键"),
         }
     }
 
     pub(super) fn slot_count(&self, slots: u64) -> Phrase {
         let text = match slots {
-            1 => tr!(self.lang, "1 slot", "1 个槽"),
-            _ => tr!(self.lang, "{slots} slots", "{slots} 个槽"),
+            1 => tr!("1 slot", "1 个槽"),
+            _ => tr!("{slots} slots", "{slots} 个槽"),
         };
         Phrase::new(text, Ink::Text)
     }
 
     pub(super) fn vote_line(&self, candidate: &str) -> Phrase {
         let forms = [
-            tr!(self.lang, "voted for {candidate}", "投给了 {candidate}"),
-            tr!(self.lang, "vote: {candidate}", "投 {candidate}"),
+            tr!("voted for {candidate}", "投给了 {candidate}"),
+            tr!("vote: {candidate}", "投 {candidate}"),
         ];
         Phrase::of(forms, Ink::Strong)
     }
 
     /// The shortest way to say how many others a node or a sentinel knows.
     pub(super) fn knows(&self, others: usize) -> String {
-        tr!(self.lang, "knows {others}", "认识 {others} 个")
+        tr!("knows {others}", "认识 {others} 个")
     }
 }

@@ -14,10 +14,10 @@ impl Scene<'_> {
     /// Returns `None` if the server is up, and the others neither miss it nor have replaced it.
     fn absent_state(&self, node: usize) -> Option<Phrase> {
         if !self.was_started(node) {
-            return Some(Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint));
+            return Some(Phrase::new(tr!("not started", "未启动"), Ink::Faint));
         }
         if self.successor(node).is_some() && (self.is_master(node) || !self.is_responsive(node)) {
-            return Some(Phrase::new(tr!(self.lang, "replaced", "被接替"), Ink::Bad));
+            return Some(Phrase::new(tr!("replaced", "被接替"), Ink::Bad));
         }
         let view = self.node(node);
         if matches!(view.opinion, Opinion::Suspected | Opinion::Failed) && self.is_missed(node) {
@@ -26,19 +26,17 @@ impl Scene<'_> {
         }
         match view.process {
             Process::Up => None,
-            process if process.is_down() => {
-                Some(Phrase::new(tr!(self.lang, "down", "宕机"), Ink::Bad))
-            }
-            process => Some(Phrase::new(process.text().get(self.lang), Ink::Warn)),
+            process if process.is_down() => Some(Phrase::new(tr!("down", "宕机"), Ink::Bad)),
+            process => Some(Phrase::new(process.text().get(), Ink::Warn)),
         }
     }
 
     fn running_state(&self, node: usize, at_risk: &AtRisk) -> Option<Phrase> {
         if at_risk.on(node) > 0 {
-            return Some(Phrase::new(tr!(self.lang, "at risk", "可能丢失"), Ink::Warn));
+            return Some(Phrase::new(tr!("at risk", "可能丢失"), Ink::Warn));
         }
         if self.is_refusing(node) {
-            return Some(Phrase::new(tr!(self.lang, "refuses", "拒绝"), Ink::Bad));
+            return Some(Phrase::new(tr!("refuses", "拒绝"), Ink::Bad));
         }
         if !self.is_master(node)
             && let Some(state) = self.replica_state(node)
@@ -49,17 +47,17 @@ impl Scene<'_> {
             return self.protection_mark(node);
         }
         (self.is_master(node) && self.has_won_last(node))
-            .then(|| Phrase::new(tr!(self.lang, "took over", "已接替"), Ink::Good))
+            .then(|| Phrase::new(tr!("took over", "已接替"), Ink::Good))
     }
 
     fn replica_state(&self, node: usize) -> Option<Phrase> {
         if self.candidacy(node).is_some() {
-            Some(Phrase::new(tr!(self.lang, "candidate", "候选"), Ink::Accent))
+            Some(Phrase::new(tr!("candidate", "候选"), Ink::Accent))
         } else if self.lanes.at(node, self.now()).syncing {
-            Some(Phrase::new(tr!(self.lang, "syncing", "同步中"), Ink::Accent))
+            Some(Phrase::new(tr!("syncing", "同步中"), Ink::Accent))
         } else {
             self.is_lagging(node, self.master_of(node)?)
-                .then(|| Phrase::new(tr!(self.lang, "no link", "断开"), Ink::Faint))
+                .then(|| Phrase::new(tr!("no link", "断开"), Ink::Faint))
         }
     }
 

@@ -54,10 +54,10 @@ impl Scene<'_> {
     pub(super) fn wall(&self, cue: &Cue) -> Option<Wall> {
         let mut clients = self.cut_off_sides().first()?.clone();
         clients.retain(|host| self.client_hosts().contains(host));
-        let short = tr!(self.lang, "cut off", "被隔离");
+        let short = tr!("cut off", "被隔离");
         let names = self.names(&clients);
-        let long = (!clients.is_empty())
-            .then(|| tr!(self.lang, "{short}, with {names}", "与 {names} 一起{short}"));
+        let long =
+            (!clients.is_empty()).then(|| tr!("{short}, with {names}", "与 {names} 一起{short}"));
         let label = Phrase::of(Vec::from_iter(long.into_iter().chain([short])), Ink::Bad);
         Some(Wall { sides: self.cut_off_sides().to_vec(), label, lit: cue.has(&Pointer::Wall) })
     }
@@ -65,7 +65,7 @@ impl Scene<'_> {
     /// Marks each host behind a wall, because a wall alone does not tell inside from outside.
     pub(super) fn mark_sides(&self, stage: &mut StageFrame) {
         let sides = self.cut_off_sides();
-        let cut_off = tr!(self.lang, "cut off", "被隔离");
+        let cut_off = tr!("cut off", "被隔离");
         let mut marks = BTreeMap::new();
         for (index, side) in sides.iter().enumerate() {
             let number = index + 1;

@@ -62,7 +62,6 @@ impl Scene<'_> {
             let needed = majority(self.voting_nodes().len());
             let all = self.voting_nodes().len();
             let text = tr!(
-                self.lang,
                 "majority: {needed} of the {all} masters",
                 "多数派：{all} 个主节点中的 {needed} 个"
             );
@@ -109,32 +108,24 @@ impl Scene<'_> {
     }
 
     fn votes_needed(&self, needed: usize) -> Phrase {
-        let long = tr!(
-            self.lang,
-            "majority: an election needs {needed} votes",
-            "多数派：当选需要 {needed} 票"
-        );
-        Phrase::new(long, Ink::Text).or(tr!(self.lang, "majority: {needed}", "多数派：{needed}"))
+        let long =
+            tr!("majority: an election needs {needed} votes", "多数派：当选需要 {needed} 票");
+        Phrase::new(long, Ink::Text).or(tr!("majority: {needed}", "多数派：{needed}"))
     }
 
     fn votes_for(&self, candidate: &str, epoch: u64, count: usize, needed: usize) -> Phrase {
         let votes = match count {
-            1 => tr!(self.lang, "1 vote", "1 票"),
-            _ => tr!(self.lang, "{count} votes", "{count} 票"),
+            1 => tr!("1 vote", "1 票"),
+            _ => tr!("{count} votes", "{count} 票"),
         };
         let long = tr!(
-            self.lang,
             "{candidate} has {votes} in epoch {epoch}, and needs {needed}",
             "{candidate} 在纪元 {epoch} 得 {votes}，需要 {needed} 票"
         );
         let short = if count < needed {
-            tr!(
-                self.lang,
-                "votes for {candidate}: {count} of {needed}",
-                "{candidate} 得票 {count}/{needed}"
-            )
+            tr!("votes for {candidate}: {count} of {needed}", "{candidate} 得票 {count}/{needed}")
         } else {
-            tr!(self.lang, "majority for {candidate}", "{candidate} 获得多数票")
+            tr!("majority for {candidate}", "{candidate} 获得多数票")
         };
         hurdle([long, short], count >= needed)
     }
@@ -144,23 +135,22 @@ impl Scene<'_> {
         let needed = watch.group.quorum as usize;
         let counter = self.name(watch.sentinel);
         let long = tr!(
-            self.lang,
             "quorum: {counter} knows of {}, and needs {needed}",
             "法定人数：{counter} 得知 {}，需要 {needed} 份",
             self.suspicion_count(count)
         );
         let short = if count < needed {
-            tr!(self.lang, "quorum: {count} of {needed}", "法定人数 {count}/{needed}")
+            tr!("quorum: {count} of {needed}", "法定人数 {count}/{needed}")
         } else {
-            tr!(self.lang, "quorum of {needed}", "达到法定人数 {needed}")
+            tr!("quorum of {needed}", "达到法定人数 {needed}")
         };
         hurdle([long, short], count >= needed)
     }
 
     fn suspicion_count(&self, count: usize) -> String {
         match count {
-            1 => tr!(self.lang, "1 suspicion", "1 份怀疑"),
-            _ => tr!(self.lang, "{count} suspicions", "{count} 份怀疑"),
+            1 => tr!("1 suspicion", "1 份怀疑"),
+            _ => tr!("{count} suspicions", "{count} 份怀疑"),
         }
     }
 
@@ -222,12 +212,11 @@ impl Scene<'_> {
             declared.or_else(|| self.most_suspicions(attempt.victim, may_count))?;
         let counter = self.name(counter);
         let long = tr!(
-            self.lang,
             "{counter} knows of {}, and needs {needed}",
             "{counter} 得知 {}，需要 {needed} 份",
             self.suspicion_count(count)
         );
-        let short = tr!(self.lang, "suspicions: {count} of {needed}", "怀疑 {count}/{needed}");
+        let short = tr!("suspicions: {count} of {needed}", "怀疑 {count}/{needed}");
         Some(hurdle([long, short], declared.is_some()))
     }
 

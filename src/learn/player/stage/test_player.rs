@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Scene;
 use crate::player::branch::Branch;
-use engine::base::{Dur, Lang, Rng, SimTime};
+use engine::base::{Dur, Rng, SimTime};
 use engine::world::plan::{Action, Plan};
 use scenario::{Request, Scenario};
 
@@ -44,7 +44,7 @@ impl Player {
     }
 
     pub fn scene(&self) -> Scene<'_> {
-        Scene::new(self.branch.moment(Lang::En))
+        Scene::new(self.branch.moment())
     }
 }
 

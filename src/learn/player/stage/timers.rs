@@ -70,8 +70,7 @@ impl Scene<'_> {
             _ => (silence.passed, Ink::Warn),
         };
         let time = format_clock(passed.0 as i64);
-        let mut text =
-            vec![Span::new(tr!(self.lang, "last heard {time} ago", "上次响应在 {time} 前"), ink)];
+        let mut text = vec![Span::new(tr!("last heard {time} ago", "上次响应在 {time} 前"), ink)];
         if silence.opinion != Opinion::Fine {
             let (verdict, ink) = self.verdict(silence.opinion);
             text.push(Span::new(format!(" → {verdict}"), ink));
@@ -82,7 +81,7 @@ impl Scene<'_> {
         };
         let bar = Segment { length: fill(passed, timeout), texture: Texture::Solid, ink };
         let [node, peer] = [node, peer].map(|host| self.name(host));
-        let label = tr!(self.lang, "{node}'s timer for {peer}", "{node} 对 {peer} 的计时");
+        let label = tr!("{node}'s timer for {peer}", "{node} 对 {peer} 的计时");
         FigureRow { label, gauge: Some(vec![bar]), text }
     }
 
@@ -93,10 +92,7 @@ impl Scene<'_> {
         }
         let (peer, Silence { unanswered, left, .. }) = self.most_overdue(node)?;
         let silent = self.name(peer);
-        let forms = [
-            tr!(self.lang, "waits for {silent}", "等待 {silent}"),
-            tr!(self.lang, "{silent}?", "{silent}？"),
-        ];
+        let forms = [tr!("waits for {silent}", "等待 {silent}"), tr!("{silent}?", "{silent}？")];
         Some((Phrase::of(forms, Ink::Warn), fill(unanswered, unanswered + left)))
     }
 }

@@ -51,7 +51,7 @@ impl Scene<'_> {
 
     /// Returns the latest command while it is news, and those that came just before it.
     fn telling_exchanges(&self, cue: &Cue, has_figure: bool) -> Vec<CommandExchange> {
-        let mut all = self.typed.exchanges(self.watched_run(), self.lang);
+        let mut all = self.typed.exchanges(self.watched_run());
         if cue.is_blind || cue.only_typed {
             all.retain(|exchange| exchange.by_user);
         }

@@ -26,11 +26,11 @@ impl Scene<'_> {
     /// Lists the nodes as one of them sees them.
     pub(super) fn view_of(&self, observer: usize) -> Vec<FigureRow> {
         let name = self.name(observer);
-        let view = self.world.view_in(Observer::Node(HostId::new(observer)), self.lang);
+        let view = self.world.view(Observer::Node(HostId::new(observer)));
         if !view.observer_runs {
-            return vec![FigureRow::text(name, vec![Span::new(NO_REPLY.get(self.lang), Ink::Bad)])];
+            return vec![FigureRow::text(name, vec![Span::new(NO_REPLY.get(), Ink::Bad)])];
         }
-        let mut heading = Some(tr!(self.lang, "{name} sees", "{name} 的视图"));
+        let mut heading = Some(tr!("{name} sees", "{name} 的视图"));
         let mut rows = Vec::new();
         for (role, label) in ROLE_LABELS {
             let has_role = |node: &&NodeView| node.host.is_some() && known_role(node) == role;
@@ -38,7 +38,7 @@ impl Scene<'_> {
             if nodes.is_empty() {
                 continue;
             }
-            let mut text = vec![Span::new(padded(label.get(self.lang), ROLE_WIDTH), Ink::Faint)];
+            let mut text = vec![Span::new(padded(label.get(), ROLE_WIDTH), Ink::Faint)];
             text.extend(nodes.into_iter().map(|node| self.node_span(node)));
             rows.push(FigureRow::text(heading.take().unwrap_or_default(), text));
         }
@@ -48,7 +48,7 @@ impl Scene<'_> {
     fn node_span(&self, node: &NodeView) -> Span {
         let mut text = node.name.clone();
         if let Some(master) = &node.master {
-            text += &tr!(self.lang, " of {master}", "（复制 {master}）");
+            text += &tr!(" of {master}", "（复制 {master}）");
         }
         let (verdict, ink) = self.verdict(node.opinion);
         if matches!(node.opinion, Opinion::Suspected | Opinion::Failed | Opinion::Stranger) {
@@ -62,11 +62,11 @@ impl Scene<'_> {
         let (suspected, failed) =
             if self.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") };
         match opinion {
-            Opinion::Fine => (tr!(self.lang, "fine", "正常"), Ink::Good),
+            Opinion::Fine => (tr!("fine", "正常"), Ink::Good),
             Opinion::Suspected => (suspected.into(), Ink::Warn),
             Opinion::Failed => (failed.into(), Ink::Bad),
-            Opinion::Stranger => (tr!(self.lang, "handshake", "握手中"), Ink::Warn),
-            Opinion::Unknown => (tr!(self.lang, "unknown", "不认识"), Ink::Faint),
+            Opinion::Stranger => (tr!("handshake", "握手中"), Ink::Warn),
+            Opinion::Unknown => (tr!("unknown", "不认识"), Ink::Faint),
         }
     }
 
@@ -83,28 +83,28 @@ impl Scene<'_> {
         let mut rows = Vec::new();
         for (opinion, holders) in holders {
             let (verdict, ink) = self.verdict(opinion);
-            let label = tr!(self.lang, "{name} is {verdict}", "{name} {verdict}");
+            let label = tr!("{name} is {verdict}", "{name} {verdict}");
             let holders = self.names(&holders);
-            let text = tr!(self.lang, "in the view of {holders}", "{holders} 这样认为");
+            let text = tr!("in the view of {holders}", "{holders} 这样认为");
             rows.push(FigureRow::text(label, vec![Span::new(text, ink)]));
         }
         (!rows.is_empty()).then_some(rows)
     }
 
     pub(super) fn health_rows(&self, node: usize) -> Vec<FigureRow> {
-        let report = match self.world.health_in(HostId::new(node), self.lang) {
-            None => Span::new(NO_REPLY.get(self.lang), Ink::Bad),
+        let report = match self.world.health(HostId::new(node)) {
+            None => Span::new(NO_REPLY.get(), Ink::Bad),
             Some(health) => {
                 let ink = match health.overall {
                     Overall::Healthy => Ink::Good,
                     Overall::Degraded => Ink::Warn,
                     Overall::Unhealthy => Ink::Bad,
                 };
-                Span::new(health.text(self.lang), ink)
+                Span::new(health.text(), ink)
             }
         };
         let name = self.name(node);
-        let label = tr!(self.lang, "a monitor asks {name}", "监控询问 {name}");
+        let label = tr!("a monitor asks {name}", "监控询问 {name}");
         vec![FigureRow::text(label, vec![report])]
     }
 }

@@ -25,7 +25,7 @@ impl Scene<'_> {
 
     /// Joins the sentences of a voice.
     pub(super) fn speech(&self, node: usize) -> Vec<Span> {
-        let gap = tr!(self.lang, " ", "");
+        let gap = tr!(" ", "");
         let sentence = |phrase: Phrase| Span::new(format!("{}{gap}", phrase.forms[0]), phrase.ink);
         self.voice(node).into_iter().map(sentence).collect()
     }
@@ -44,32 +44,32 @@ impl Scene<'_> {
     fn role_claim(&self, node: usize) -> Option<Phrase> {
         let master = self.name(self.believed_master(node)?);
         let text = if self.is_sentinel(node) {
-            tr!(self.lang, "{master} is the master.", "{master} 是主节点。")
+            tr!("{master} is the master.", "{master} 是主节点。")
         } else if !self.is_master(node) {
-            tr!(self.lang, "I copy {master}.", "我是 {master} 的从节点。")
+            tr!("I copy {master}.", "我是 {master} 的从节点。")
         } else if let Some(slots) = self.world.claimed(HostId::new(node)) {
             self.slot_claim(slots)
         } else {
-            tr!(self.lang, "I am the master.", "我是主节点。")
+            tr!("I am the master.", "我是主节点。")
         };
         Some(Phrase::new(text, Ink::Text))
     }
 
     fn slot_claim(&self, slots: &SlotSet) -> String {
         match &slots.ranges()[..] {
-            [] => tr!(self.lang, "I own no slots.", "我没有槽。"),
+            [] => tr!("I own no slots.", "我没有槽。"),
             [range] if range.start() == range.end() => {
                 let slot = range.start();
-                tr!(self.lang, "I own slot {slot}.", "我负责槽 {slot}。")
+                tr!("I own slot {slot}.", "我负责槽 {slot}。")
             }
             [range] => {
                 let first = range.start();
                 let last = range.end();
-                tr!(self.lang, "I own slots {first}–{last}.", "我负责槽 {first}–{last}。")
+                tr!("I own slots {first}–{last}.", "我负责槽 {first}–{last}。")
             }
             _ => {
                 let count = slots.len();
-                tr!(self.lang, "I own {count} slots.", "我负责 {count} 个槽。")
+                tr!("I own {count} slots.", "我负责 {count} 个槽。")
             }
         }
     }
@@ -78,24 +78,20 @@ impl Scene<'_> {
     fn worry(&self, node: usize) -> Option<Phrase> {
         let silences = self.silences(node);
         if silences.is_empty() {
-            let text = tr!(self.lang, "My link to it is down.", "我和它的连接断了。");
+            let text = tr!("My link to it is down.", "我和它的连接断了。");
             return (self.node(node).link == Some(false)).then(|| Phrase::new(text, Ink::Warn));
         }
         let mut missed = Vec::from_iter(silences.iter().filter(|(_, it)| is_worrying(it)));
         let Some(worst) = missed.iter().map(|(_, silence)| severity(silence)).max() else {
-            let text = tr!(self.lang, "All seems well.", "看起来一切正常。");
+            let text = tr!("All seems well.", "看起来一切正常。");
             return Some(Phrase::new(text, Ink::Text));
         };
         if missed.len() == silences.len() && missed.len() > 1 {
             let silence = missed.iter().map(|(_, silence)| silence.passed).min()?;
             let time = format_clock(silence.0 as i64);
             let forms = [
-                tr!(
-                    self.lang,
-                    "I have heard from nobody for {time}.",
-                    "我已有 {time} 没收到任何消息。"
-                ),
-                tr!(self.lang, "I hear nobody.", "我联系不上任何节点。"),
+                tr!("I have heard from nobody for {time}.", "我已有 {time} 没收到任何消息。"),
+                tr!("I hear nobody.", "我联系不上任何节点。"),
             ];
             return Some(Phrase::of(forms, Ink::Warn));
         }
@@ -108,14 +104,14 @@ impl Scene<'_> {
     fn describe_missed_peers(&self, peers: &[usize], opinion: Opinion) -> Phrase {
         let who = match peers.len() {
             ..=MAX_NAMES => self.names(peers),
-            count => tr!(self.lang, "{count} nodes", "{count} 个节点"),
+            count => tr!("{count} nodes", "{count} 个节点"),
         };
         let text = match opinion {
             Opinion::Failed => {
-                tr!(self.lang, "I consider {who} dead.", "我认定 {who} 已下线。")
+                tr!("I consider {who} dead.", "我认定 {who} 已下线。")
             }
-            Opinion::Suspected => tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"),
-            _ => tr!(self.lang, "I wait for {who}.", "我在等 {who}。"),
+            Opinion::Suspected => tr!("I suspect {who}.", "我怀疑 {who}。"),
+            _ => tr!("I wait for {who}.", "我在等 {who}。"),
         };
         Phrase::new(text, if opinion == Opinion::Failed { Ink::Bad } else { Ink::Warn })
     }
@@ -124,7 +120,7 @@ impl Scene<'_> {
     fn write_answer(&self, node: usize) -> Option<Phrase> {
         let view = self.node(node);
         if !self.is_master(node) {
-            let text = tr!(self.lang, "The cluster is down.", "集群不可用。");
+            let text = tr!("The cluster is down.", "集群不可用。");
             return (view.state_ok == Some(false)).then(|| Phrase::new(text, Ink::Bad));
         }
         if self.is_cluster() && view.slots == 0 {
@@ -132,9 +128,9 @@ impl Scene<'_> {
         }
         let (_, stance) = self.world.stances.at(HostId::new(node), self.now())?;
         Some(if stance.refusal().is_some() {
-            Phrase::new(tr!(self.lang, "I refuse writes.", "我拒绝写入。"), Ink::Bad)
+            Phrase::new(tr!("I refuse writes.", "我拒绝写入。"), Ink::Bad)
         } else {
-            Phrase::new(tr!(self.lang, "I accept writes.", "我接受写入。"), Ink::Good)
+            Phrase::new(tr!("I accept writes.", "我接受写入。"), Ink::Good)
         })
     }
 }

@@ -60,7 +60,7 @@ impl Scene<'_> {
                 let Message::Request(words) = &packet.message else { return false };
                 packet.from.index() == client && words[0].eq_ignore_ascii_case(b"SENTINEL")
             });
-            let label = tr!(self.lang, "master?", "谁是主节点？");
+            let label = tr!("master?", "谁是主节点？");
             arrows.extend(question.map(|it| message(client, it.to.index(), label, Ink::Accent)));
         }
         arrows
@@ -83,7 +83,7 @@ impl Scene<'_> {
             let hearer = hello.to.index();
             if sender != hearer && arrows.first().is_none_or(|first| first.from == sender) {
                 let way = self.way_after(self.now().since(hello.at));
-                let label = text.get(self.lang).to_string();
+                let label = text.get().to_string();
                 arrows.push(Arrow { way, ..message(sender, hearer, label, Ink::Accent) });
             }
         }

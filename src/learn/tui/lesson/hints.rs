@@ -16,7 +16,7 @@ pub(super) struct KeyHint {
 
 impl LessonPlayer {
     fn hint(&self, key: &'static str, label: Localized) -> KeyHint {
-        KeyHint { key, label: label.get(self.lang).into() }
+        KeyHint { key, label: label.get().into() }
     }
 }
 
@@ -82,7 +82,7 @@ fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     if player.has_next_page()
         && let Some(enter) = keys.first_mut()
     {
-        enter.label = localized("more", "下一页").get(player.lang).into();
+        enter.label = localized("more", "下一页").get().into();
     }
     keys
 }

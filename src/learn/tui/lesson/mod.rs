@@ -28,7 +28,7 @@ use super::view::{help, sanitize, too_small, view};
 use crate::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop, solution_lines,
 };
-use engine::base::{Dur, Error, Lang, SimTime, tr};
+use engine::base::{Dur, Error, SimTime, tr};
 use engine::world::plan::Plan;
 use scenario::{Lesson, Scenario, all_met};
 use support::create_if_absent;
@@ -63,7 +63,6 @@ const BANNER_CELLS: usize = 16;
 /// The state of a lesson.
 pub struct LessonPlayer {
     pub model: Model,
-    pub lang: Lang,
     pub lesson: Arc<Lesson>,
     pub size: (u16, u16),
     /// The visible page of a text that is too long for the panel.
@@ -106,15 +105,13 @@ enum Motion {
 
 impl LessonPlayer {
     /// Starts a lesson. Returns `None` if the scenario isn't a lesson.
-    pub fn new(scenario: &Scenario, seed: u64, lang: Lang, theme: Theme) -> Option<LessonPlayer> {
+    pub fn new(scenario: &Scenario, seed: u64, theme: Theme) -> Option<LessonPlayer> {
         let lesson = scenario.lesson.clone()?;
         let mut model =
             lesson_model(scenario.plan.clone(), scenario.script.end, seed, theme, SMALLEST);
-        model.lang = lang;
         model.lesson = Some(lesson.clone());
         let mut player = LessonPlayer {
             model,
-            lang,
             lesson,
             size: SMALLEST,
             scroll: 0,
@@ -143,7 +140,6 @@ impl LessonPlayer {
         if self.path.attempt().is_resumed {
             self.locked_for = LOCK_TIME;
             self.model.note = Some(tr!(
-                self.lang,
                 "This is where you left off. Ctrl-R starts the lesson again.",
                 "已回到上次离开的地方。按 Ctrl-R 可以从头重学。"
             ));
@@ -170,8 +166,8 @@ impl LessonPlayer {
         self.path.record(self.model.branch(), self.attempt().now);
         self.unkept = None;
         let Some(keeper) = &self.keeper else { return };
-        let kept = self.lang.scope(|| keeper.keep(&mut self.path));
-        self.unkept = kept.err().map(|why| why.to_string_in(self.lang));
+        let kept = keeper.keep(&mut self.path);
+        self.unkept = kept.err().map(|why| why.to_string());
     }
 
     /// Returns the time since the deployment was formed.
@@ -190,7 +186,6 @@ impl LessonPlayer {
         let (columns, rows) = SMALLEST;
         if width < columns || height < rows {
             let needs = tr!(
-                self.lang,
                 "Lessons need {columns} x {rows}. Please enlarge it.",
                 "课程需要 {columns} x {rows}，请放大窗口。"
             );
@@ -302,7 +297,7 @@ impl LessonPlayer {
                     self.experiments.push(Experiment { stop, model, ready_at });
                 }
             }
-            self.model.note = self.path.undo_note(self.lang);
+            self.model.note = self.path.undo_note();
             if returns && !self.path.clock().is_playing() {
                 self.return_to_experiment();
             }
@@ -322,11 +317,9 @@ impl LessonPlayer {
         let is_here = |it: &Experiment| (it.stop, it.model.seed) == place;
         let Some(index) = self.experiments.iter().position(is_here) else { return };
         let Experiment { mut model, ready_at, .. } = self.experiments.remove(index);
-        model.lang = self.lang;
         model.history = std::mem::take(&mut self.model.history);
         model.playing = false;
         model.note = Some(tr!(
-            self.lang,
             "This run has your commands. Enter goes on with the lesson's own.",
             "这次运行包含你输入的命令。按 Enter 回到课程原本的运行。"
         ));
@@ -339,8 +332,8 @@ impl LessonPlayer {
     fn save_report(&mut self) {
         let Some(report) = &self.card.report else { return };
         self.model.note = Some(match create_numbered(&report.stem, &report.text) {
-            Ok(file) => tr!(self.lang, "Saved as {file}", "已保存为 {file}"),
-            Err(why) => why.to_string_in(self.lang),
+            Ok(file) => tr!("Saved as {file}", "已保存为 {file}"),
+            Err(why) => why.to_string(),
         });
     }
 
@@ -355,7 +348,6 @@ impl LessonPlayer {
         }
         let (plan, end) = self.path.plan();
         let mut model = lesson_model(plan, end, seed, self.model.theme, self.size);
-        model.lang = self.lang;
         model.lesson = Some(self.lesson.clone());
         model.repeat_commands(&self.path);
         model.source = Some(self.path.source().clone());
@@ -431,12 +423,11 @@ impl LessonPlayer {
     fn refresh(&mut self) {
         self.keep();
         self.model.navigation.passes_on_undo = self.path.takes_undo();
-        self.card = self.path.card(self.attempt(), self.lang);
+        self.card = self.path.card(self.attempt());
         if let Some(why) = &self.unkept
             && matches!(self.current_stage(), Stage::Known(_) | Stage::Proof | Stage::Summary)
         {
-            let unkept =
-                tr!(self.lang, "Your progress was not saved: {why}", "进度没有保存成功：{why}");
+            let unkept = tr!("Your progress was not saved: {why}", "进度没有保存成功：{why}");
             self.card.text(&unkept, Ink::Bad);
         }
         let cue = &self.card.cue;
@@ -464,11 +455,10 @@ impl LessonPlayer {
 }
 
 /// Returns the heading of the list of lessons, with a progress bar.
-pub fn banner(done: usize, of: usize, lang: Lang) -> String {
+pub fn banner(done: usize, of: usize) -> String {
     let filled = (done * BANNER_CELLS).checked_div(of).unwrap_or(0);
     let bar: String = (0..BANNER_CELLS).map(|i| if i < filled { '█' } else { '░' }).collect();
     tr!(
-        lang,
         " {bar} {done}/{of} lessons completed   pick a lesson or scenario",
         " {bar} {done}/{of} 课已完成   请选择课程或场景"
     )
@@ -501,10 +491,6 @@ impl Screen for LessonPlayer {
 
     fn theme(&self) -> Theme {
         self.model.theme
-    }
-
-    fn lang(&self) -> Lang {
-        self.lang
     }
 
     fn take_request(&mut self) -> Option<ScreenRequest> {

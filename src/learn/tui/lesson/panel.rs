@@ -98,8 +98,7 @@ impl CardRoom {
         };
         let max_rows = usize::from(height.saturating_sub(above)).saturating_sub(FRAME_ROWS).max(1);
         let min_rows = if is_spacious { TEXT_ROWS + 1 } else { MIN_TEXT_ROWS };
-        let texts =
-            player.lesson.says.iter().map(|say| wrap(say.text.get(player.lang), columns).len());
+        let texts = player.lesson.says.iter().map(|say| wrap(say.text.get(), columns).len());
         let usual_rows = texts.max().unwrap_or(0).max(min_rows).min(max_rows);
         CardRoom { columns, usual_rows, max_rows, is_spacious }
     }

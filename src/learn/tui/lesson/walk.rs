@@ -99,7 +99,7 @@ impl Tour<'_> {
     }
 
     fn library(self) -> Library {
-        Library::new(self.main_view().lang, self.theme, None)
+        Library::new(self.theme, None)
     }
 
     /// Returns a session that saves no progress.
@@ -163,11 +163,12 @@ fn picture_pointers(player: &LessonPlayer, picture: &Picture) -> Vec<Pointer> {
 
 /// Draws the stage in a view, and adds what it lacks to `flaws`.
 fn check_stage(model: &mut Model, view: TourView, flaws: &mut Vec<String>) -> Buffer {
-    model.lang = view.lang;
-    update(model, Msg::resize(view.size));
-    settle(model);
-    let buffer = render(view.size, |frame| tui::view(model, frame));
-    flaws.extend(missing(model, &buffer).map(|flaw| with_location(&flaw, view)));
+    let buffer = view.lang.scope(|| {
+        update(model, Msg::resize(view.size));
+        settle(model);
+        render(view.size, |frame| tui::view(model, frame))
+    });
+    flaws.extend(missing(model, &buffer, view).map(|flaw| with_location(&flaw, view)));
     buffer
 }
 
@@ -179,10 +180,9 @@ fn trim_bottom(mut buffer: Buffer) -> Option<Buffer> {
     Some(buffer)
 }
 
-fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
-    stage::missing(model, screen)
-        .into_iter()
-        .map(|what| tr!("missing or cut off: {what}", "缺失或被截断：{what}"))
+fn missing(model: &Model, screen: &Buffer, view: TourView) -> impl Iterator<Item = String> {
+    let parts = view.lang.scope(|| stage::missing(model, screen));
+    parts.into_iter().map(|what| tr!("missing or cut off: {what}", "缺失或被截断：{what}"))
 }
 
 fn with_location(flaw: &str, view: TourView) -> String {
@@ -368,20 +368,22 @@ impl Walker<'_> {
         let buffer = self.check_view(self.tour.main_view(), &mut flaws);
         let name = stop_name(self.player());
         let mut arrangement = std::mem::take(&mut self.arrangement);
-        let clutter = stage::clutter(&self.player().model, &buffer, &mut arrangement);
+        let lang = self.tour.main_view().lang;
+        let clutter =
+            lang.scope(|| stage::clutter(&self.player().model, &buffer, &mut arrangement));
         self.arrangement = arrangement;
         self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws, clutter });
     }
 
     /// Switches to a view, draws the screen, and adds what is wrong with it to `flaws`.
     fn check_view(&mut self, view: TourView, flaws: &mut Vec<String>) -> Buffer {
-        self.player().lang = view.lang;
-        self.player().model.lang = view.lang;
-        self.session.update(Msg::resize(view.size));
-        self.settle();
-        let buffer = render(view.size, |frame| self.session.draw(frame));
+        let buffer = view.lang.scope(|| {
+            self.session.update(Msg::resize(view.size));
+            self.settle();
+            render(view.size, |frame| self.session.draw(frame))
+        });
         let player = self.player();
-        let mut found: Vec<String> = missing(&player.model, &buffer).collect();
+        let mut found: Vec<String> = missing(&player.model, &buffer, view).collect();
         if player.layout.pages.len() > 1 && player.current_stage() != Stage::Summary {
             found.push(tr!("the card is too long for the panel", "卡片太长，面板放不下"));
         }

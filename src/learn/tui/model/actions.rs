@@ -39,7 +39,6 @@ impl Model {
             source: if self.lesson.is_some() { None } else { self.source.as_ref() },
             selected: self.node,
             is_blind: self.cue.is_blind,
-            lang: self.lang,
         };
         match prompt.read(line)? {
             LineOutcome::Nothing => {}
@@ -97,7 +96,7 @@ impl Model {
     }
 
     pub(super) fn show_error(&mut self, error: &Error) {
-        self.note = Some(error.to_string_in(self.lang));
+        self.note = Some(error.to_string());
         self.playback.restart_note();
     }
 
@@ -165,7 +164,7 @@ impl Model {
             ));
             return;
         };
-        let action = steps::short_in(action, self.lang);
+        let action = steps::localized_short(action);
         self.seek(SimTime(at.0 - 1));
         self.notify(text!(
             "Back before \"{action}\". Space replays it. A new action starts a branch.",

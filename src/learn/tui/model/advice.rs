@@ -148,6 +148,6 @@ impl Model {
         if self.is_rehearsing() {
             return vec![SheetEntry::sentence(self.say(adviser::REHEARSING).into(), Ink::Voice)];
         }
-        self.consultation().map_or(Vec::new(), |known| known.sheet(self.lang))
+        self.consultation().map_or(Vec::new(), |known| known.sheet())
     }
 }

@@ -29,12 +29,8 @@ impl Model {
         if self.branches.index() + 1 == self.branches.all().len() {
             return None;
         }
-        let name = self.branch().name(self.lang);
-        Some(if name.is_empty() {
-            tr!(self.lang, "the original run", "原来的运行")
-        } else {
-            name
-        })
+        let name = self.branch().name();
+        Some(if name.is_empty() { tr!("the original run", "原来的运行") } else { name })
     }
 
     /// Switches to another branch, keeping the current time.

@@ -67,7 +67,7 @@ impl Model {
     }
 
     fn coach_key_effect(&mut self, key: KeyEvent) -> CoachKey {
-        match self.coach.menu(self.lang) {
+        match self.coach.menu() {
             Some(menu) => self.menu_key(key, menu),
             None => CoachKey::Ignored,
         }

@@ -34,7 +34,6 @@ impl PairedPlayer for Model {
         next.navigation = std::mem::take(&mut self.navigation);
         next.history = std::mem::take(&mut self.history);
         next.prompt = std::mem::take(&mut self.prompt);
-        next.lang = self.lang;
         next.theme = self.theme;
         next.size = self.size;
         next.speed = self.speed;
@@ -213,6 +212,6 @@ impl Model {
 
     pub(crate) fn comparison_frame(&self, room: FigureRoom) -> Option<ComparisonFrame> {
         let (comparison, runs) = self.compared()?;
-        Some(comparison.frame(runs, self.relative(self.now()).max(0), room, self.lang))
+        Some(comparison.frame(runs, self.relative(self.now()).max(0), room))
     }
 }

@@ -24,7 +24,6 @@ impl Model {
     /// Copies the view settings of another player.
     pub fn copy_view_from(&mut self, other: &Model) {
         self.size = other.size;
-        self.lang = other.lang;
         self.theme = other.theme;
         self.node = other.node;
         self.selection.clone_from(&other.selection);

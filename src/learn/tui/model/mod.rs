@@ -36,7 +36,7 @@ use crate::player::{coach::Coach, comparison::Pairing, connection::PromptConnect
 use engine::base::{Dur, SimTime};
 use engine::trace::Level;
 use engine::world::{plan::Plan, time_travel::Timeline};
-use scenario::{Lang, Lesson, Scenario};
+use scenario::{Lesson, Scenario};
 
 pub use messages::{Msg, press, update};
 pub use overlay::Overlay;
@@ -70,7 +70,6 @@ pub struct Navigation {
 pub struct Model {
     pub seed: u64,
     pub theme: Theme,
-    pub lang: Lang,
     /// The lesson that this run belongs to, if any.
     pub lesson: Option<Arc<Lesson>>,
     /// Size of the terminal in cells.
@@ -152,7 +151,6 @@ impl Model {
         Model {
             seed,
             theme,
-            lang: Lang::default(),
             lesson: None,
             size,
             card_rows: 0,

@@ -40,6 +40,6 @@ impl Model {
     }
 
     pub(crate) fn run_moment(&self) -> RunMoment<'_> {
-        self.branch().moment(self.lang)
+        self.branch().moment()
     }
 }

@@ -118,7 +118,7 @@ impl Model {
     /// Returns the title in several lengths, the longest first.
     pub(crate) fn titles(&self) -> Vec<String> {
         match &self.lesson {
-            Some(lesson) => path::title(lesson, self.lang).forms,
+            Some(lesson) => path::title(lesson).forms,
             None => vec![self.title().into()],
         }
     }

@@ -81,8 +81,7 @@ impl Model {
     /// Returns the commands and replies up to the current time. The flag is true for lines that the
     /// user typed.
     pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
-        let mut all =
-            transcript(self.timeline(), self.branch().accounts(), &self.branch().typed, self.lang);
+        let mut all = transcript(self.timeline(), self.branch().accounts(), &self.branch().typed);
         if let Some(Printed { at, command, lines }) = &self.replies.printed {
             all.push((*at, true, command.clone()));
             all.extend(lines.iter().map(|line| (*at, false, line.clone())));
@@ -107,7 +106,7 @@ impl Model {
         if !self.replies.is_awaited {
             return;
         }
-        let all = self.branch().typed.exchanges(self.branch().watched_run(), self.lang);
+        let all = self.branch().typed.exchanges(self.branch().watched_run());
         let Some(latest) = all.into_iter().rfind(|it| it.by_user) else { return };
         let is_lesson = self.lesson.is_some();
         let is_quick = self.now().since(latest.at) <= QUICK_REPLY;

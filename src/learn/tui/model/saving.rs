@@ -22,8 +22,8 @@ impl Model {
         };
         let end = self.length().max(self.now().since(self.branch().formed_at()));
         let run = saving::run_to_save(source, self.timeline(), end, self.cue.is_blind)?;
-        self.lang.scope(|| run.save(&named, Path::new(file)))?;
-        self.note = Some(tr!(self.lang, "Saved as {file}", "已保存为 {file}"));
+        run.save(&named, Path::new(file))?;
+        self.note = Some(tr!("Saved as {file}", "已保存为 {file}"));
         Ok(())
     }
 }

@@ -178,8 +178,7 @@ impl Model {
 
     /// Returns when the user's latest command was sent, if it has no reply yet.
     fn hanging_command(&self) -> Option<SimTime> {
-        let latest =
-            exchanges(self.branch().watched_run(), self.lang).into_iter().rfind(|it| it.by_user)?;
+        let latest = exchanges(self.branch().watched_run()).into_iter().rfind(|it| it.by_user)?;
         (latest.status == CommandStatus::Pending).then_some(latest.at)
     }
 

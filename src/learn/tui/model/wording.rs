@@ -6,12 +6,12 @@ use engine::base::{Bilingual, Localized};
 impl Model {
     /// Returns the text in the user's language.
     pub fn say(&self, text: Localized) -> &'static str {
-        text.get(self.lang)
+        text.get()
     }
 
     /// Shows a transient note in the user's language.
     pub(super) fn notify(&mut self, note: impl Into<Bilingual>) {
-        self.note = Some(note.into().get(self.lang).to_string());
+        self.note = Some(note.into().get().to_string());
         self.playback.restart_note();
     }
 
@@ -21,6 +21,6 @@ impl Model {
 
     /// Translates text from the scenario.
     pub(super) fn translated<'a>(&'a self, text: &'a str) -> &'a str {
-        self.timeline().world().plan.text_in(text, self.lang)
+        self.timeline().world().plan.localized_text(text)
     }
 }

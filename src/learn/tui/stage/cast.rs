@@ -145,7 +145,7 @@ impl Cast {
             }
         }
         if self.left_out > 0 && self.has_gaps {
-            let text = tr!(m.lang, "and {} more clients", "另有 {} 个客户端", self.left_out);
+            let text = tr!("and {} more clients", "另有 {} 个客户端", self.left_out);
             let x = self.area.right().saturating_sub(columns(&text));
             canvas.text(x, self.area.bottom() - 2, &text, Ink::Faint);
         }

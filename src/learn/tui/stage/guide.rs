@@ -64,7 +64,7 @@ fn sentences(m: &Model, scene: &Scene<'_>, stage: &StageFrame) -> Vec<Span> {
     if is_introduction && !m.is_sandbox() {
         sentences.clear();
     }
-    if let Some(replay) = m.coach.replay_caption(m.lang) {
+    if let Some(replay) = m.coach.replay_caption() {
         sentences.insert(0, replay);
         sentences.truncate(Guide::SENTENCES);
     } else if (sentences.len() == 1 || sentences.last() == scene.nothing_lost().as_ref())

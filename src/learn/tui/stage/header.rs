@@ -33,7 +33,7 @@ pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, 
         }
     }
     if let Some((reached, all)) = m.coach.score() {
-        let score = tr!(m.lang, " challenges {reached}/{all}", " 挑战 {reached}/{all}");
+        let score = tr!(" challenges {reached}/{all}", " 挑战 {reached}/{all}");
         let spans = [Span::new("   ^G", Ink::Accent), Span::new(score, Ink::Text)];
         if end + span_columns(&spans) <= area.x + room {
             canvas.spans(end, area.y, &spans);
@@ -61,7 +61,7 @@ fn fitting_changes(m: &Model, room: u16) -> Vec<Span> {
     if m.lesson.is_some() {
         return Vec::new();
     }
-    let mut spans = m.outline().changes(m.seed, m.lang);
+    let mut spans = m.outline().changes(m.seed);
     for span in &mut spans {
         span.text.insert_str(0, "  ");
     }
@@ -70,8 +70,7 @@ fn fitting_changes(m: &Model, room: u16) -> Vec<Span> {
         spans.truncate(shown);
         if shown < all {
             let count = all - shown;
-            spans
-                .push(Span::new(tr!(m.lang, "  +{count} set", "  另 {count} 项设置"), Ink::Accent));
+            spans.push(Span::new(tr!("  +{count} set", "  另 {count} 项设置"), Ink::Accent));
         }
         if span_columns(&spans) <= room {
             return spans;
@@ -94,7 +93,7 @@ fn status_and_clock(m: &Model, status: &[Span], now: i64) -> Vec<Span> {
     }
     let speed = match m.pace() {
         Some(Pace { speed, .. }) if 2 * speed.simulated < speed.real => {
-            tr!(m.lang, "slow motion", "慢放")
+            tr!("slow motion", "慢放")
         }
         Some(Pace { speed, .. }) if speed.is_slow_motion() => USUAL_SPEED.into(),
         _ => m.speed_text(),

@@ -6,7 +6,6 @@ use engine::base::tr;
 use engine::world::probe::view::{Observer, Role};
 
 pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
-    let _language = m.lang.enter();
     let lesson = m.offer().filter(|_| m.is_sandbox()).and_then(|offer| offer.lesson.number);
     if scene.is_stuck() {
         return Some(tr!("Type “advise” to see what to do.", "输入“advise”看看该怎么做。"));

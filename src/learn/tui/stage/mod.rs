@@ -64,7 +64,7 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
         cast.draw(m, &stage, &mut canvas);
     }
     if let Some(figure) = &stage.timeline {
-        timeline::draw(figure, m.lang, &mut canvas, layout.figure);
+        timeline::draw(figure, &mut canvas, layout.figure);
     }
     if let Some(lens) = &stage.lens {
         lens::draw(lens, &mut canvas, layout.figure);

@@ -57,7 +57,6 @@ impl<'a> StageNotes<'a> {
             format: self.format,
             rows: rows.saturating_sub(lines.len()),
             can_scroll: self.model.is_reading_replies(),
-            lang: self.model.lang,
         };
         let scroll = if view.can_scroll { usize::from(self.model.scroll()) } else { 0 };
         lines.extend(view.lines(self.exchanges, scroll));

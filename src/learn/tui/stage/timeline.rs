@@ -8,7 +8,7 @@ use ratatui::style::Color;
 use super::{StageCanvas, columns, fitting};
 use crate::player::stage::{DURATION_WIDTH, LaneMessage, PhaseColumn, TimeFigure, Tone};
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
-use engine::base::{Lang, tr};
+use engine::base::tr;
 
 /// The left edge of a band or a column.
 const EDGE: &str = "▏";
@@ -103,13 +103,13 @@ fn missing_lines(figure: &TimeFigure, width: u16) -> Vec<String> {
     figure.missing.as_ref().map_or(Vec::new(), |text| wrap(&text.replace('`', ""), width.into()))
 }
 
-pub(super) fn draw(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>, area: Rect) {
+pub(super) fn draw(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area: Rect) {
     if area.height == 0 {
         return;
     }
     let rows = TimeRows::within(figure, area.width, area.height);
     let left = area.x + figure.gutter;
-    draw_title(figure, lang, canvas, area);
+    draw_title(figure, canvas, area);
     let mut y = area.y + 1;
     if rows.bar > 0 {
         canvas.text(area.x, y, &figure.scale_name, Ink::Faint);
@@ -156,11 +156,11 @@ pub(super) fn draw_lanes(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, area
 }
 
 /// The choice among several failovers and the tally stand at the right, before the tabs.
-fn draw_title(figure: &TimeFigure, lang: Lang, canvas: &mut StageCanvas<'_>, mut row: Rect) {
+fn draw_title(figure: &TimeFigure, canvas: &mut StageCanvas<'_>, mut row: Rect) {
     canvas.title(row, "", None, false);
     row.width = row.width.saturating_sub(TAB_COLUMNS);
     if let Some((index, count)) = figure.choice {
-        let text = tr!(lang, " {} of {count} ", " 第 {}/{count} 次 ", index + 1);
+        let text = tr!(" {} of {count} ", " 第 {}/{count} 次 ", index + 1);
         row.width = row.width.saturating_sub(columns(&text) + 3);
         let x = canvas.text(row.right(), row.y, " ^O", Ink::Accent);
         canvas.text(x, row.y, &text, Ink::Text);

@@ -3,7 +3,7 @@
 use super::{MarkedLine, columns};
 use crate::player::stage::{ReplyLine, ShownExchange, Span};
 use crate::tui::{lesson::wrap::fold, theme::Ink};
-use engine::base::{Lang, localized};
+use engine::base::localized;
 
 /// What stands between a command and a reply in the same row.
 const ARROW: &str = " → ";
@@ -13,7 +13,6 @@ pub(super) struct Viewport {
     pub format: ExchangeFormat,
     pub rows: usize,
     pub can_scroll: bool,
-    pub lang: Lang,
 }
 
 impl Viewport {
@@ -46,7 +45,7 @@ impl Viewport {
         let first = all.len().saturating_sub(self.rows + scroll);
         let has_more = first + self.rows < all.len();
         let rows = self.rows.saturating_sub(usize::from(has_more));
-        let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get(self.lang);
+        let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get();
         let mut lines: Vec<MarkedLine> = all.into_iter().skip(first).take(rows).collect();
         if has_more {
             lines.push(faint(more));
@@ -61,7 +60,7 @@ impl Viewport {
         let Some(room) = self.rows.checked_sub(lines.len() + 1) else { return Vec::new() };
         let filled = exchange.reply.iter().filter(|line| !line.text.trim().is_empty());
         let reply: Vec<MarkedLine> = filled.flat_map(|line| self.format.reply(line)).collect();
-        let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get(self.lang);
+        let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get();
         if self.can_scroll || exchange.command.contains("--cluster") {
             lines.push(faint(if self.can_scroll { more } else { "…" }));
             lines.extend_from_slice(&reply[reply.len().saturating_sub(room)..]);

@@ -5,7 +5,7 @@ use crate::player::stage::Span;
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::Model;
 use crate::tui::theme::Ink;
-use engine::base::{Lang, Localized, localized, tr};
+use engine::base::{Localized, localized, tr};
 
 /// The findings give way before a plan is cut down to fewer steps than this.
 const MIN_STEPS: usize = 3;
@@ -15,7 +15,7 @@ const MIN_STEPS: usize = 3;
 pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
     let mut sheet = m.advice_sheet();
     sheet.extend(hint(m).map(|text| SheetEntry::sentence(m.say(text).into(), Ink::Voice)));
-    let room = AdviceRoom { lang: m.lang, width, rows };
+    let room = AdviceRoom { width, rows };
     room.make_fit(&mut sheet, SheetPart::Done, None);
     room.make_fit(&mut sheet, SheetPart::Finding, Some(MIN_STEPS));
     let steps = (1..=sheet.len()).rev().find(|&steps| room.fits(&sheet, Some(steps))).unwrap_or(1);
@@ -25,7 +25,6 @@ pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
 }
 
 struct AdviceRoom {
-    lang: Lang,
     width: usize,
     rows: usize,
 }
@@ -60,7 +59,7 @@ impl AdviceRoom {
             if steps_left > hidden {
                 lines.extend(self.entry_lines(entry));
             } else if steps_left == 1 {
-                let more = tr!(self.lang, "  … and {hidden} more steps", "  ……还有 {hidden} 步");
+                let more = tr!("  … and {hidden} more steps", "  ……还有 {hidden} 步");
                 lines.push(Span::new(more, Ink::Faint));
             }
             steps_left -= 1;

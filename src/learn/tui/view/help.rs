@@ -90,13 +90,13 @@ fn help_lines(m: &Model, width: u16) -> Vec<Line<'static>> {
 /// Returns a column of the help.
 fn key_lines(m: &Model, groups: [Group; 2]) -> Vec<Line<'static>> {
     let shortcuts = KEYMAP.iter().filter(|shortcut| groups.contains(&shortcut.group));
-    let key_width = shortcuts.map(|it| width(&it.key_names(m.lang))).max().unwrap_or(0);
+    let key_width = shortcuts.map(|it| width(&it.key_names())).max().unwrap_or(0);
     let mut lines = Vec::new();
     for group in groups {
         lines.push(Line::default());
         lines.push(m.theme.line(format!(" {}", m.say(group.title())), Ink::Strong));
         for shortcut in KEYMAP.iter().filter(|shortcut| shortcut.group == group) {
-            let keys = padded(&shortcut.key_names(m.lang), key_width);
+            let keys = padded(&shortcut.key_names(), key_width);
             lines.push(Line::from(vec![
                 m.theme.span(format!(" {keys} "), Ink::Accent),
                 m.theme.span(m.say(shortcut.help), Ink::Text),

@@ -80,7 +80,7 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
     }
     if list.rows.is_empty() {
         let none = localized("   No lesson or scenario matches this.", "   没有匹配的课程或场景。");
-        put(frame, rows, 0, none.get(list.lang), theme.style(Ink::Text));
+        put(frame, rows, 0, none.get(), theme.style(Ink::Text));
     }
     let below = list.rows.len().saturating_sub(first + room);
     put_line(frame, all, all.height.saturating_sub(1), footer(list, below));
@@ -94,9 +94,9 @@ fn header(list: &List, frame: &mut Frame<'_>, all: Rect) {
     let theme = list.theme;
     let head = match (&list.query, &list.banner) {
         (Some(query), _) => {
-            let found = tr!(list.lang, "  {} found", "  找到 {} 个", list.rows.len());
+            let found = tr!("  {} found", "  找到 {} 个", list.rows.len());
             vec![
-                theme.span(localized("search: ", "搜索：").get(list.lang), Ink::Accent),
+                theme.span(localized("search: ", "搜索：").get(), Ink::Accent),
                 theme.span(format!("{query}▏"), Ink::Strong),
                 theme.span(found, Ink::Faint),
             ]
@@ -105,7 +105,7 @@ fn header(list: &List, frame: &mut Frame<'_>, all: Rect) {
         (None, None) => {
             let lessons = || list.entries.iter().filter(|entry| entry.number.is_some());
             let done = lessons().filter(|entry| !entry.is_unfinished()).count();
-            vec![theme.span(banner(done, lessons().count(), list.lang), Ink::Text)]
+            vec![theme.span(banner(done, lessons().count()), Ink::Text)]
         }
     };
     let name = " Slotscope ";
@@ -121,19 +121,19 @@ fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
     let ink = if chosen { Ink::Strong } else { Ink::Text };
     let name_of = |first: usize| {
         let folder = list.entries[first].folder();
-        folder_heading(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
+        folder_heading(folder).map_or(folder.to_string(), |s| s.get().to_string())
     };
     match list.rows[index] {
         ListRow::Head(first) => {
             let mut spans = vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)];
             if list.entries[first].number_in_course().is_some() {
-                let legend = scenario::core_legend(list.lang);
+                let legend = scenario::core_legend();
                 spans.push(theme.span(format!("   {legend}"), Ink::Faint));
             }
             spans
         }
         ListRow::Section(lesson) => {
-            let heading = scenario::section_of(lesson).get(list.lang);
+            let heading = scenario::section_of(lesson).get();
             vec![theme.span(format!("   {heading}"), Ink::Accent)]
         }
         ListRow::Folder(first) => {
@@ -164,7 +164,7 @@ fn entry_spans(list: &List, entry: &Entry, ink: Ink, room: usize) -> Vec<Span<'s
     let note = entry_note(list, entry, room);
     // The last column stays blank.
     let free = room.saturating_sub(SIGNS_WIDTH + width(&number) + width(&note) + 1);
-    let title = shorten(entry.title.get(list.lang), free.saturating_sub(MIN_GAP));
+    let title = shorten(entry.title.get(), free.saturating_sub(MIN_GAP));
     let pad = free.saturating_sub(width(&title));
     vec![
         theme.span(mark, mark_ink),
@@ -197,7 +197,7 @@ fn entry_note(list: &List, entry: &Entry, room: usize) -> String {
 fn about_below(list: &List, entry: &Entry, frame: &mut Frame<'_>, all: Rect) {
     let rows = list.about_rows(all.height);
     let room = usize::from(all.width).saturating_sub(4);
-    let text = wrap(entry.about.get(list.lang), room);
+    let text = wrap(entry.about.get(), room);
     let is_cut = text.len() > usize::from(rows);
     for (row, line) in (0..rows).zip(&text) {
         // Truncating is fine here, because the lesson itself shows the full text.
@@ -213,11 +213,8 @@ fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
         Some(number) => ["slotscope", "learn", &number.to_string()].join(" "),
         None => ["slotscope", "play", list.short_name(entry)].join(" "),
     };
-    let paragraphs = [
-        (entry.title.get(list.lang), Ink::Strong),
-        (entry.about.get(list.lang), Ink::Text),
-        (&command, Ink::Faint),
-    ];
+    let paragraphs =
+        [(entry.title.get(), Ink::Strong), (entry.about.get(), Ink::Text), (&command, Ink::Faint)];
     let mut row = 0;
     for (text, ink) in paragraphs.into_iter().filter(|(text, _)| !text.is_empty()) {
         for line in wrap(text, usize::from(area.width)) {
@@ -234,20 +231,20 @@ fn footer(list: &List, below: usize) -> Line<'static> {
     let mut spans = vec![Span::raw(" ")];
     for (key, what) in all {
         spans.push(theme.span(*key, Ink::Accent));
-        spans.push(theme.span(what.get(list.lang), Ink::Text));
+        spans.push(theme.span(what.get(), Ink::Text));
     }
     if below > 0 {
-        let more = tr!(list.lang, "   {below} more below", "   下面还有 {below} 个");
+        let more = tr!("   {below} more below", "   下面还有 {below} 个");
         spans.push(theme.span(more, Ink::Accent));
     }
     Line::from(spans)
 }
 
 fn help(list: &List, frame: &mut Frame<'_>) {
-    let name = localized("Keys of the list", "列表的按键").get(list.lang);
+    let name = localized("Keys of the list", "列表的按键").get();
     let theme = list.theme;
     let all = frame.area();
-    let keys = KEYS.map(|(key, what)| (key, what.get(list.lang)));
+    let keys = KEYS.map(|(key, what)| (key, what.get()));
     let longest = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0);
     let wide = (KEY_WIDTH + longest + HELP_MARGINS) as u16;
     let inside = popup(theme, frame, all, (wide, keys.len() as u16 + 2), name);

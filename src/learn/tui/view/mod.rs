@@ -42,7 +42,6 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     let min_height = if m.has_card_below() { stage::MIN_ROWS } else { rows };
     if all.width < columns || all.height < min_height {
         let needs = tr!(
-            m.lang,
             "Slotscope needs {columns} x {rows}. Please enlarge it.",
             "Slotscope 需要 {columns} x {rows}，请放大窗口。"
         );
@@ -51,7 +50,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     }
     stage::draw(m, frame.buffer_mut());
     footer::draw(m, frame, all);
-    if let Some(menu) = m.coach.menu(m.lang) {
+    if let Some(menu) = m.coach.menu() {
         menu::draw(m, frame, all, &menu);
     }
     help::draw(m, frame, frame.area());
@@ -60,12 +59,9 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
 /// Draws a message asking the user to enlarge the terminal.
 pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: String) {
     let Rect { width, height, .. } = all;
-    let size = tr!(
-        m.lang,
-        "This terminal has {width} x {height} cells.",
-        "终端现在是 {width} x {height}。"
-    );
-    let lines = [size, needs, tr!(m.lang, "Press Ctrl-C to quit.", "按 Ctrl-C 退出。")];
+    let size =
+        tr!("This terminal has {width} x {height} cells.", "终端现在是 {width} x {height}。");
+    let lines = [size, needs, tr!("Press Ctrl-C to quit.", "按 Ctrl-C 退出。")];
     for (i, line) in lines.iter().enumerate() {
         put(frame, all, i as u16, line, m.theme.style(Ink::Text));
     }

@@ -16,7 +16,7 @@ const MIN_HELP_WIDTH: usize = 12;
 pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     let theme = m.theme;
     let name = if line.starts_with('/') && m.has_rows() {
-        tr!(m.lang, " find ", " 查找 ")
+        tr!(" find ", " 查找 ")
     } else if line.starts_with("redis-") || scenario::split_node(line).is_some() {
         " > ".into()
     } else {
@@ -27,11 +27,8 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     left.extend(with_cursor(m, line, room));
     let waiting = m.waiting_lines();
     if waiting > 0 {
-        let text = tr!(
-            m.lang,
-            " lines waiting: {waiting} (^C drops them)",
-            " {waiting} 行在排队（^C 丢弃）"
-        );
+        let text =
+            tr!(" lines waiting: {waiting} (^C drops them)", " {waiting} 行在排队（^C 丢弃）");
         left.push(theme.span(text, Ink::Warn));
     } else if line.is_empty()
         && m.timeline().actions().is_empty()
@@ -124,13 +121,13 @@ fn offer(m: &Model) -> Option<FooterKey> {
         return Some(FooterKey::new("advise", m.say(localized("what to do", "怎么办"))));
     }
     if m.timeline().actions().is_empty() {
-        return Some(match m.lang {
+        return Some(match Lang::current() {
             Lang::En => FooterKey::new("zh", "中文"),
             Lang::Zh => FooterKey::new("en", "English"),
         });
     }
     let number = m.offer()?.lesson.number?;
-    Some(FooterKey::new("enter", &tr!(m.lang, "lesson {number}", "第 {number} 课")))
+    Some(FooterKey::new("enter", &tr!("lesson {number}", "第 {number} 课")))
 }
 
 /// Says how the line may go on.
@@ -138,7 +135,7 @@ fn help(m: &Model, line: &str, room: usize) -> Vec<Span<'static>> {
     let Some(words) = completions(m, line).filter(|_| room >= MIN_HELP_WIDTH) else {
         return Vec::new();
     };
-    let text = tr!(m.lang, "tab: {words}", "tab：{words}");
+    let text = tr!("tab: {words}", "tab：{words}");
     vec![m.theme.span(format!("{} ", shorten(&text, room - 1)), Ink::Faint)]
 }
 

@@ -12,9 +12,8 @@ use engine::base::{Dur, Lang};
 
 /// Types the lines of a story, which `;` separates, and returns what the stage then says. A number
 /// lets that many seconds pass.
-fn answer(sandbox: &str, story: &str, lang: Lang) -> String {
+fn answer(sandbox: &str, story: &str) -> String {
     let mut session = formed(sandbox);
-    session.lang = lang;
     let mut t = Dur::secs(1).0;
     for line in story.split("; ") {
         t = match line.parse() {
@@ -41,8 +40,8 @@ fn answer(sandbox: &str, story: &str, lang: Lang) -> String {
     text + &format!("  [{}]\n", notes.join(", "))
 }
 
-fn answers(sandbox: &str, stories: &[&str], lang: Lang) -> String {
-    String::from_iter(stories.iter().map(|story| answer(sandbox, story, lang)))
+fn answers(sandbox: &str, stories: &[&str]) -> String {
+    String::from_iter(stories.iter().map(|story| answer(sandbox, story)))
 }
 
 #[test]
@@ -61,7 +60,7 @@ fn replies_are_explained() {
         "kill n4; n4> PING",
         "redis-cli --cluster del-node n1 n2",
     ];
-    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories));
 }
 
 #[test]
@@ -78,7 +77,7 @@ fn changes_are_named() {
         "n4> CLUSTER FAILOVER; 1",
         "kill n3; 12; start-empty n3; 2",
     ];
-    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories));
 }
 
 #[test]
@@ -98,12 +97,12 @@ fn faults_are_named_with_what_they_leave_unprotected() {
         "n1> CLUSTER DELSLOTS 100; 7",
         "n4> CONFIG SET min-replicas-to-write 1",
     ];
-    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories));
 }
 
 #[track_caller]
 fn assert_answers(sandbox: &str, story: &str, wanted: &str) {
-    let answer = answer(sandbox, story, Lang::En);
+    let answer = answer(sandbox, story);
     assert!(answer.contains(wanted), "no {wanted:?} in\n{answer}");
 }
 
@@ -160,7 +159,7 @@ fn clear_removes_the_reply_until_the_next_command() {
 
 #[test]
 fn a_lone_suspicion_is_one_sentence_in_chinese() {
-    let answer = answer(CLUSTER_SANDBOX, "cut n1 from n2; 8", Lang::Zh);
+    let answer = Lang::Zh.scope(|| answer(CLUSTER_SANDBOX, "cut n1 from n2; 8"));
     assert!(answer.contains("（PFAIL），但持这种看法的主节点没有过半，写入仍能成功。"), "{answer}");
 }
 
@@ -180,14 +179,14 @@ const UNDER_SENTINELS: [&str; 11] = [
 
 #[test]
 fn sentinels_get_the_same_answers() {
-    insta::assert_snapshot!(answers(SENTINEL_SANDBOX, &UNDER_SENTINELS, Lang::En));
+    insta::assert_snapshot!(answers(SENTINEL_SANDBOX, &UNDER_SENTINELS));
 }
 
 #[test]
 fn answers_exist_in_chinese() {
     let stories = ["n1> SET foo bar", "n4> CLUSTER REPLICATE n4", "n5> CLUSTER REPLICATE n1; 1"];
-    let of_cluster = answers(CLUSTER_SANDBOX, &stories, Lang::Zh);
+    let of_cluster = Lang::Zh.scope(|| answers(CLUSTER_SANDBOX, &stories));
     insta::assert_snapshot!(
-        of_cluster + &answers(SENTINEL_SANDBOX, &UNDER_SENTINELS[..5], Lang::Zh)
+        of_cluster + &Lang::Zh.scope(|| answers(SENTINEL_SANDBOX, &UNDER_SENTINELS[..5]))
     );
 }

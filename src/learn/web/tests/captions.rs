@@ -97,7 +97,7 @@ struct Truth {
 impl Truth {
     /// `frame` is the latest one of the session.
     fn of(session: &Session, frame: &Value) -> Truth {
-        let moment = session.branch().moment(session.lang);
+        let moment = session.branch().moment();
         let world = moment.timeline.world().clone();
         let before = SimTime(world.now().0.saturating_sub(JUST_NOW));
         let mut losses = Vec::new();

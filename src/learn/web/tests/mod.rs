@@ -16,7 +16,7 @@ use scenario::built_in_lessons;
 
 fn open(name: &str) -> Session {
     let source = source(&json!({"name": name})).expect("a scenario of the program");
-    Session::open(source, None, Lang::En).expect("a scenario")
+    Session::open(source, None).expect("a scenario")
 }
 
 fn ask(session: &mut Session, question: Value) -> Value {
@@ -78,7 +78,7 @@ fn follow(session: &mut Session, moved: &Value) -> u64 {
 fn warns_about_a_link_that_another_model_made() {
     let warning = |request: Value| {
         let source = source(&request).expect("a scenario of the program");
-        let mut session = Session::open(source, None, Lang::En).expect("a scenario");
+        let mut session = Session::open(source, None).expect("a scenario");
         ask(&mut session, json!({"do": "info"}))["warning"].clone()
     };
     let name = "cluster/sandbox";
@@ -218,7 +218,7 @@ fn the_console_replies_and_explains_mistakes() {
 #[test]
 fn explains_what_is_wrong_with_a_scenario() {
     let wrong = |question: Value, part: &str| {
-        let opened = source(&question).and_then(|s| Session::open(s, None, Lang::En));
+        let opened = source(&question).and_then(|s| Session::open(s, None));
         let why = opened.err().unwrap_or_else(|| panic!("{question} opens"));
         assert!(why.to_string().contains(part), "{why}");
     };
@@ -229,8 +229,9 @@ fn explains_what_is_wrong_with_a_scenario() {
         "is not KEY=VALUE",
     );
     let set = json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout=2000"]});
-    let mut session =
-        Session::open(source(&set).expect("a setting"), Some(3), Lang::Zh).expect("a scenario");
+    let mut session = Lang::Zh
+        .scope(|| Session::open(source(&set).expect("a setting"), Some(3)))
+        .expect("a scenario");
     let info = ask(&mut session, json!({"do": "info"}));
     assert_eq!(info["seed"], 3);
     assert_eq!(session.plan.nodes[0].conf.cluster_node_timeout, 2000);
@@ -273,7 +274,7 @@ fn a_blind_exercise_has_no_details_and_no_buttons() {
     let text = include_str!("../../../../scenarios/lessons/18-automatic-failover.toml");
     let text = text.replace("[lesson.exercise]\n", "[lesson.exercise]\nblind = true\n");
     let source = source(&json!({"name": "exam", "text": text})).expect("a scenario");
-    let mut session = Session::open(source, None, Lang::En).expect("a scenario");
+    let mut session = Session::open(source, None).expect("a scenario");
     let moved = ask(&mut session, json!({"do": "teach", "exercise": true}));
     assert_eq!(moved["info"]["blind"], true);
     let t = follow(&mut session, &moved);
@@ -304,8 +305,8 @@ fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
 #[test]
 #[ignore = "slow: .ci/run long"]
 fn lists_every_scenario_in_both_languages() {
-    let en = library(Lang::En);
-    let zh = library(Lang::Zh);
+    let en = library();
+    let zh = Lang::Zh.scope(|| library());
     let all = en.as_array().expect("a list");
     assert!(
         all.len() > 60

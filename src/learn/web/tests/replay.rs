@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use super::{ask, finish, form, items, see};
 use crate::web::{Session, source};
-use engine::base::Lang;
 
 const QUIZ: &str = r#"
 title = "quiz"
@@ -30,7 +29,7 @@ do.kill = "n1"
 
 fn quiz(set: &[&str]) -> Session {
     let source = source(&json!({"text": QUIZ, "set": set})).expect("a scenario");
-    Session::open(source, None, Lang::En).expect("a scenario")
+    Session::open(source, None).expect("a scenario")
 }
 
 fn next_moment(session: &mut Session, t: u64) -> u64 {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{ask, finish, items, open, see, source};
 use crate::web::Session;
-use engine::base::{Dur, Id, Lang, SimTime};
+use engine::base::{Dur, Id, SimTime};
 use engine::trace::text::packet_kind;
 use engine::trace::{HostId, Level};
 use engine::world::World;
@@ -251,7 +251,7 @@ fn a_master_is_unprotected_until_its_replica_is_back() {
         step = [{ at = "1s", do.kill = "n4" }, { at = "10s", do.start = "n4" }]
     "#;
     let source = source(&json!({"text": text})).expect("a scenario");
-    let mut session = Session::open(source, None, Lang::En).expect("it opens");
+    let mut session = Session::open(source, None).expect("it opens");
     finish(&mut session);
     for (seconds, is_marked) in [(4, true), (6, true), (9, true), (19, false), (6, true)] {
         let shards = see(&mut session, Dur::secs(seconds).0)["stage"]["shards"].to_string();

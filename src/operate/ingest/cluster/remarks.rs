@@ -3,9 +3,9 @@
 use crate::ingest::incident::FailoverOption;
 use crate::ingest::node_history::{DelayParts, NodeHistory};
 use crate::ingest::outage::time_of_day;
-use engine::base::{Dur, Lang, tr};
+use engine::base::{Dur, tr};
 use engine::redis::registry::Registry;
-use engine::trace::text::{denied_in, headline_in};
+use engine::trace::text::{denied, localized_headline};
 use engine::trace::{DenyReason, Fact};
 use support::counted;
 
@@ -71,7 +71,7 @@ pub(super) fn manual_timeout(name: &str, log: &NodeHistory) -> String {
 pub(super) fn no_takeover(name: &str, log: &NodeHistory, names: &Registry) -> Vec<String> {
     let Some(&last) = log.elections.last() else {
         let Some(why) = log.cant_failover else { return Vec::new() };
-        let why = headline_in(&Fact::CantFailover { why }, names, Lang::current());
+        let why = localized_headline(&Fact::CantFailover { why }, names);
         return vec![format!("{name} {why}")];
     };
     let mut remarks = vec![tr!(
@@ -92,5 +92,5 @@ pub(super) fn refusals(log: &NodeHistory, names: &Registry) -> Vec<String> {
 }
 
 fn refusal(voter: &str, why: &DenyReason) -> String {
-    tr!("{voter} refused: {}", "{voter} 拒绝投票：{}", denied_in(why, Lang::current()))
+    tr!("{voter} refused: {}", "{voter} 拒绝投票：{}", denied(why))
 }

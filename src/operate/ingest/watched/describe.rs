@@ -6,7 +6,7 @@ use super::outage::{
 };
 use crate::ingest::{incident::Incident, outage::time_of_day, servers::LoggedServers};
 use analysis::Recap;
-use engine::base::{Lang, SimTime, tr};
+use engine::base::{SimTime, tr};
 use engine::redis::registry::Registry;
 use engine::trace::HostId;
 use support::counted;
@@ -145,7 +145,7 @@ fn describe_abort(abort: &AbortedAttempt, names: &Registry) -> String {
     let by = names.host_name(abort.by);
     match &abort.cause {
         AbortCause::NotElected { votes, known, needed } => not_elected(by, *votes, *known, *needed),
-        AbortCause::Other(event) => format!("{by} {}", event.localized(names, Lang::current())),
+        AbortCause::Other(event) => format!("{by} {}", event.localized(names)),
     }
 }
 

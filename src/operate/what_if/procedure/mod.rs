@@ -268,7 +268,7 @@ impl Procedure {
 }
 
 fn translations_of(text: Localized) -> [String; 2] {
-    Lang::ALL.map(|lang| text.get(lang).to_string())
+    Lang::ALL.map(|lang| lang.scope(|| text.get()).to_string())
 }
 
 /// Like [`Rehearsal::take_step`], with more patience for redis-cli.

@@ -9,7 +9,7 @@ use crate::what_if::Layout;
 use crate::what_if::evidence::Reading;
 use crate::what_if::instance::ASKED;
 use crate::what_if::sentinels::{Watch, is_sentinel};
-use engine::base::{Error, Lang, error, tr};
+use engine::base::{Error, error, tr};
 use engine::params::{Config, any_directive, strange_to};
 use engine::redis::rules::Version;
 use scenario::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Sentinels, Settings};
@@ -36,9 +36,9 @@ pub fn draft(
     let reading = Reading::of(name, text)?;
     // What is not enough for a survey is not enough for a scenario.
     if is_sentinel(text) {
-        Watch::of(&reading, Lang::current())?;
+        Watch::of(&reading)?;
     } else {
-        Layout::of(&reading, Lang::current())?;
+        Layout::of(&reading)?;
     }
     let known_version = wanted.or_else(|| Version::detect(&without_notes(text)));
     let assumed = Assumptions {

@@ -53,7 +53,7 @@ impl<'a> HealthyDeployment<'a> {
             formation: deployment.formation.clone(),
             network: NetModel::LAN,
             epoch_us: EPOCH_US,
-            translations: vec![Lang::ALL.map(|lang| title.get(lang).to_string())],
+            translations: vec![Lang::ALL.map(|lang| lang.scope(|| title.get()).to_string())],
             ..Plan::new(title.en, nodes)
         };
         plan.is_settled = true;

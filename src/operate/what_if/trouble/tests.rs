@@ -6,7 +6,7 @@ use super::{Assumptions, Present};
 use crate::what_if::Layout;
 use crate::what_if::evidence::Reading;
 use crate::what_if::sentinels::{Watch, is_sentinel};
-use engine::base::{Lang, Rng};
+use engine::base::Rng;
 use engine::redis::rules::Version;
 use sampling::sweep;
 
@@ -106,10 +106,10 @@ fn verdict(text: &str) -> String {
         Present::Troubled(it) => format!("{} {} {:?}", it.verdict(), it.is_urgent(), it.facts()),
     };
     let layout = if is_sentinel(text) {
-        let watch = Watch::of(&reading, Lang::En).ok();
+        let watch = Watch::of(&reading).ok();
         format!("{:?}", watch.map(|watch| Watch { notes: Vec::new(), ..watch }))
     } else {
-        format!("{:?}", Layout::of(&reading, Lang::En).ok().map(|layout| layout.members))
+        format!("{:?}", Layout::of(&reading).ok().map(|layout| layout.members))
     };
     format!("{state}\n{layout}")
 }

@@ -124,7 +124,7 @@ fn every_size_has_both_runs_and_the_table_in_both_languages() {
     go(&mut model, 7_000);
     for size in [(60, 18), (80, 24), (100, 30), (160, 45), (61, 70), (300, 19)] {
         for lang in Lang::ALL {
-            model.lang = lang;
+            let _language = lang.enter();
             update(&mut model, Msg::resize(size));
             settle(&mut model);
             let screen = screen(&model);

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use engine::base::Dur;
-use engine::base::Lang;
 use engine::trace::HostId;
 use engine::world::probe::view::Process;
 use learn::{LessonPlayer, Msg, Stage};
@@ -40,8 +39,7 @@ fn branches_of_a_lesson_save_the_same_run() {
         let scenario = scenario::load(Path::new(name)).expect("a lesson");
         let file = library::find(name).expect("a lesson of the program");
         let theme = Theme::new(Depth::Sixteen);
-        let mut player =
-            LessonPlayer::new(&scenario, scenario.seed, Lang::En, theme).expect("a lesson");
+        let mut player = LessonPlayer::new(&scenario, scenario.seed, theme).expect("a lesson");
         player.update(Msg::resize((120, 40)));
         player.model.source = scenario::source(Path::new(&file)).ok();
         finish_work(&mut player);

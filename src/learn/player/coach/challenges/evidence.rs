@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::player::coach::WatchedRun;
 use crate::player::totals::{Takeover, Totals};
-use engine::base::{Dur, Id, Lang, SimTime};
+use engine::base::{Dur, Id, SimTime};
 use engine::check::Cause as LossCause;
 use engine::check::ledger::{LossCourse, WriterLoss};
 use engine::service::{Availability, Reason, Refusal, Service};
@@ -219,7 +219,7 @@ impl<'a> Evidence<'a> {
     /// Returns whether a sentinel has marked the master as ODOWN.
     fn is_declared_down(&self, master: HostId) -> bool {
         self.live_sentinels().any(|sentinel| {
-            let view = self.world.view_in(Observer::Node(sentinel), Lang::En);
+            let view = self.world.view(Observer::Node(sentinel));
             view.nodes[master.index()].opinion == Opinion::Failed
         })
     }

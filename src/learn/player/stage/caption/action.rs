@@ -36,7 +36,7 @@ impl Scene<'_> {
         if !is_command(last.action) {
             return None;
         }
-        exchanges(self.watched_run(), self.lang).pop().filter(|exchange| exchange.at == last.at)
+        exchanges(self.watched_run()).pop().filter(|exchange| exchange.at == last.at)
     }
 
     pub(super) fn lesson_on_action(&self) -> Option<&'static str> {
@@ -55,7 +55,7 @@ impl Scene<'_> {
         let has_changed_something = change.is_some();
         let mut findings = self.explain_outcome(&reply, &last).into_iter();
         let outcome = change.or(findings.next());
-        let meaning = reply.meaning().map(|it| it.text.get(self.lang).into());
+        let meaning = reply.meaning().map(|it| it.text.get().into());
         ActionReport { outcome, meaning: findings.next_back().or(meaning), has_changed_something }
     }
 
@@ -63,13 +63,12 @@ impl Scene<'_> {
         let mut outcome = self.main_change(last);
         if outcome.is_none() && self.situation() == Situation::Healthy && self.are_writes_fine() {
             outcome = Some(tr!(
-                self.lang,
                 "After `{}`, all nodes reach each other, and writes succeed.",
                 "`{}` 之后，所有节点互相连通，写入正常。",
                 steps::echo(last.action)
             ));
         }
-        let meaning = meaning_of_fault(last.action).map(|it| it.text.get(self.lang).into());
+        let meaning = meaning_of_fault(last.action).map(|it| it.text.get().into());
         ActionReport { outcome, meaning, has_changed_something: true }
     }
 
@@ -85,7 +84,6 @@ impl Scene<'_> {
         }
         let undoing = first_since(snapshot.just_after(self.timeline)?)?;
         Some(tr!(
-            self.lang,
             "The command's effect has not lasted: {undoing}",
             "命令的效果没有保持住：{undoing}"
         ))

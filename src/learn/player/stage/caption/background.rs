@@ -13,7 +13,6 @@ impl Scene<'_> {
             Situation::Failed(master) if self.is_cluster() => {
                 let replica = self.name(self.defeated_replica(master)?);
                 Some(tr!(
-                    self.lang,
                     "{replica} got too few votes, and tries again four node timeouts after its \
                      last attempt.",
                     "{replica} 得票不够，要在上次尝试的四倍节点超时之后才会重试。"
@@ -22,7 +21,6 @@ impl Scene<'_> {
             Situation::Failed(_) => {
                 let why = self.latest_abort()?;
                 Some(tr!(
-                    self.lang,
                     "They {why}, and try again after twice the failover-timeout.",
                     "哨兵{why}，要等两倍的 failover-timeout 才会重试。"
                 ))
@@ -35,11 +33,7 @@ impl Scene<'_> {
         match reason {
             Reason::Paused => {
                 let time = self.rest_of_pause(master)?.rounded();
-                Some(tr!(
-                    self.lang,
-                    "The pause ends in at most {time}.",
-                    "暂停最多还会持续 {time}。"
-                ))
+                Some(tr!("The pause ends in at most {time}.", "暂停最多还会持续 {time}。"))
             }
             Reason::Resigned => {
                 let is_still_named = !self.watchers_of(master.index()).is_empty();
@@ -48,7 +42,6 @@ impl Scene<'_> {
                 }
                 // The sentinels still name a master that has become a replica.
                 Some(tr!(
-                    self.lang,
                     "The sentinels give it down-after-milliseconds plus 20 s to become a \
                      master again.",
                     "哨兵要等 down-after-milliseconds 再加 20 秒，才会认为它下线。"
@@ -61,11 +54,10 @@ impl Scene<'_> {
                 }
                 let master = self.name(master.index());
                 let slots = match count {
-                    1 => tr!(self.lang, "1 slot", "1 个槽"),
-                    _ => tr!(self.lang, "{count} slots", "{count} 个槽"),
+                    1 => tr!("1 slot", "1 个槽"),
+                    _ => tr!("{count} slots", "{count} 个槽"),
                 };
                 Some(tr!(
-                    self.lang,
                     "{master} knows no owner of {slots}, and waits until every slot has one.",
                     "在 {master} 看来有 {slots} 没有主节点，它要等所有槽都分配好。"
                 ))
@@ -81,7 +73,6 @@ impl Scene<'_> {
             if !self.world.bus(target)?.importing_from.contains_key(&slot) {
                 let [source, target] = [source, target].map(|host| self.name(host.index()));
                 return Some(tr!(
-                    self.lang,
                     "Slot {slot} is MIGRATING on {source} but not IMPORTING on {target}, which \
                      turns away the clients that ASK sends there.",
                     "槽 {slot} 在 {source} 上是 MIGRATING，在 {target} 上却不是 IMPORTING，\
@@ -111,14 +102,10 @@ impl Scene<'_> {
         for event in self.events_about(failover.victim, failover.began, self.now()).iter().rev() {
             match event.kind {
                 EventKind::FindsNoReplica => {
-                    return Some(tr!(
-                        self.lang,
-                        "found no suitable replica",
-                        "没有找到合适的从节点"
-                    ));
+                    return Some(tr!("found no suitable replica", "没有找到合适的从节点"));
                 }
                 EventKind::LosesElection => {
-                    return Some(tr!(self.lang, "elected no leader", "没有选出领头哨兵"));
+                    return Some(tr!("elected no leader", "没有选出领头哨兵"));
                 }
                 _ => {}
             }

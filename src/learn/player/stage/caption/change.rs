@@ -22,7 +22,6 @@ impl Scene<'_> {
     pub(super) fn describe_change(&self, change: &Change) -> String {
         let name = |host: &HostId| self.name(host.index());
         let role = |host: &HostId| self.describe_role(self.role_in(self.world, host.index()));
-        let _language = self.lang.enter();
         match change {
             Change::Started { node } => {
                 tr!("{} has started as {}.", "{} 已启动，是{}。", name(node), role(node))
@@ -107,11 +106,10 @@ impl Scene<'_> {
         let by = self.with_verb(by, "has", "have");
         let nodes = self.listed(nodes);
         if others.is_empty() {
-            return tr!(self.lang, "{by} forgotten {nodes}.", "{by} 忘掉了 {nodes}。");
+            return tr!("{by} forgotten {nodes}.", "{by} 忘掉了 {nodes}。");
         }
         let others = self.with_verb(&others, "has", "have");
         tr!(
-            self.lang,
             "{by} forgotten {nodes}, but {others} not.",
             "{by} 忘掉了 {nodes}，但 {others} 还记得。"
         )
@@ -128,14 +126,12 @@ impl Scene<'_> {
         let nodes = self.listed(nodes);
         if differing.is_empty() {
             return tr!(
-                self.lang,
                 "{name} has changed from {old} to {new} on {nodes}.",
                 "{nodes} 的 {name} 从 {old} 改成了 {new}。"
             );
         }
         let others = self.listed(differing);
         tr!(
-            self.lang,
             "{name} has changed from {old} to {new} on {nodes}, but not on {others}.",
             "{nodes} 的 {name} 从 {old} 改成了 {new}，但 {others} 没有改。"
         )
@@ -155,14 +151,13 @@ impl Scene<'_> {
 
     pub(super) fn describe_role(&self, role: NodeRole) -> String {
         match role {
-            NodeRole::Sentinel => tr!(self.lang, "a sentinel", "哨兵"),
-            NodeRole::Master => tr!(self.lang, "a master", "主节点"),
+            NodeRole::Sentinel => tr!("a sentinel", "哨兵"),
+            NodeRole::Master => tr!("a master", "主节点"),
             NodeRole::ReplicaOf(master) => {
                 let master = self.name(master.index());
-                tr!(self.lang, "a replica of {master}", " {master} 的从节点")
+                tr!("a replica of {master}", " {master} 的从节点")
             }
             NodeRole::ReplicaOfNobody => tr!(
-                self.lang,
                 "a replica of an address at which no node is",
                 "从节点，但它的主节点地址上没有节点"
             ),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::player::stage::Scene;
 use analysis::names;
-use engine::base::{Id, Lang, localized, tr};
+use engine::base::{Id, localized, tr};
 use engine::service::{Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::probe::view::Process;
@@ -35,7 +35,7 @@ impl Scene<'_> {
         }
         let clauses = masters.iter().map(|(reason, hosts)| self.describe_reason(*reason, hosts));
         let clauses = Vec::from_iter(clauses);
-        (!clauses.is_empty()).then(|| clauses.join(localized("; ", "；").get(self.lang)))
+        (!clauses.is_empty()).then(|| clauses.join(localized("; ", "；").get()))
     }
 
     /// Returns the clients that are behind the same wall as a running node.
@@ -71,13 +71,9 @@ impl Scene<'_> {
             }
             NodeAbsence::Isolated => {
                 let clients = self.listed(&self.clients_with(node));
-                tr!(
-                    self.lang,
-                    "{name} is cut off together with {clients}",
-                    "{name} 连同 {clients} 被隔开了"
-                )
+                tr!("{name} is cut off together with {clients}", "{name} 连同 {clients} 被隔开了")
             }
-            NodeAbsence::Starting => tr!(self.lang, "{name} is starting", "{name} 正在启动"),
+            NodeAbsence::Starting => tr!("{name} is starting", "{name} 正在启动"),
             NodeAbsence::Because(reason) => self.describe_reason(reason, &hosts),
         })
     }
@@ -90,11 +86,10 @@ impl Scene<'_> {
         let apart = self.nodes_apart_from(node);
         let name = self.name(node);
         if apart.is_empty() {
-            return tr!(self.lang, "{name} is running", "{name} 正在运行");
+            return tr!("{name} is running", "{name} 正在运行");
         }
         let others = self.listed(&apart);
         tr!(
-            self.lang,
             "{name} is running, but {others} cannot reach it",
             "{name} 正在运行，但 {others} 连不上它"
         )
@@ -107,18 +102,18 @@ impl Scene<'_> {
     }
 
     pub(super) fn sentence(&self, clause: &str) -> String {
-        tr!(self.lang, "{clause}.", "{clause}。")
+        tr!("{clause}.", "{clause}。")
     }
 
     pub(super) fn listed(&self, hosts: &BTreeSet<HostId>) -> String {
-        self.lang.scope(|| names(self.world, hosts))
+        names(self.world, hosts)
     }
 
     /// Returns the names with the form of a verb that English needs: "n1 is", "n1 and n2 are".
     pub(super) fn with_verb(&self, hosts: &BTreeSet<HostId>, one: &str, several: &str) -> String {
         let names = self.listed(hosts);
         let verb = if hosts.len() == 1 { one } else { several };
-        tr!(self.lang, "{names} {verb}", "{names}")
+        tr!("{names} {verb}", "{names}")
     }
 
     /// Says what is wrong with some masters at present, as a clause that begins with their names.
@@ -138,11 +133,7 @@ impl Scene<'_> {
             self.describe_state(reason, &subject)
         } else {
             let clients = self.listed(&clients);
-            tr!(
-                self.lang,
-                "{subject} cut off from {clients}",
-                "{subject} 与 {clients} 之间的网络不通"
-            )
+            tr!("{subject} cut off from {clients}", "{subject} 与 {clients} 之间的网络不通")
         }
     }
 
@@ -150,42 +141,38 @@ impl Scene<'_> {
         let subject = self.with_verb(nodes, "is", "are");
         let on_main_side = self.main_side().iter().filter(|&&host| self.is_node(host)).count();
         if self.is_cluster() && on_main_side * 2 < self.node_count() {
-            tr!(self.lang, "{subject} cut off from most masters", "{subject} 与多数主节点断开了")
+            tr!("{subject} cut off from most masters", "{subject} 与多数主节点断开了")
         } else {
-            tr!(self.lang, "{subject} cut off from most nodes", "{subject} 与多数节点断开了")
+            tr!("{subject} cut off from most nodes", "{subject} 与多数节点断开了")
         }
     }
 
     /// In English, `subject` ends with a form of "to be".
     pub(super) fn describe_state(&self, reason: Reason, subject: &str) -> String {
         match reason {
-            Reason::Down => tr!(self.lang, "{subject} down", "{subject} 宕机了"),
-            Reason::Frozen => tr!(self.lang, "{subject} frozen", "{subject} 被暂停了"),
+            Reason::Down => tr!("{subject} down", "{subject} 宕机了"),
+            Reason::Frozen => tr!("{subject} frozen", "{subject} 被暂停了"),
             Reason::Busy => {
-                tr!(self.lang, "{subject} blocked by slow work", "{subject} 被耗时的操作阻塞了")
+                tr!("{subject} blocked by slow work", "{subject} 被耗时的操作阻塞了")
             }
-            Reason::CutOff => tr!(self.lang, "{subject} cut off", "{subject} 的网络不通"),
+            Reason::CutOff => tr!("{subject} cut off", "{subject} 的网络不通"),
             Reason::Resigned if !self.is_cluster() => tr!(
-                self.lang,
                 "{subject} no longer the master, and no other node has taken over",
                 "{subject} 不再是主节点，也没有别的节点接手"
             ),
             Reason::Resigned => tr!(
-                self.lang,
                 "{subject} no longer serving some slots, and no other master has them",
                 "{subject} 不再负责原来的槽，也没有别的主节点接手"
             ),
             Reason::Paused => {
-                tr!(self.lang, "{subject} holding writes back", "{subject} 暂停了写入")
+                tr!("{subject} holding writes back", "{subject} 暂停了写入")
             }
             Reason::BrokenMigration => tr!(
-                self.lang,
                 "{subject} sending new keys to a node that does not take them",
                 "{subject} 把新的键转给了不接收它们的节点"
             ),
-            Reason::Refuses(refusal) => describe_refusal(subject, refusal, self.lang),
+            Reason::Refuses(refusal) => describe_refusal(subject, refusal),
             Reason::Unannounced => tr!(
-                self.lang,
                 "{subject} ready for writes, but no sentinel in reach sends clients there",
                 "{subject} 可以写入，但连得上的哨兵都没有指向它"
             ),
@@ -194,35 +181,30 @@ impl Scene<'_> {
 }
 
 /// In English, `subject` ends with "is" or "are".
-fn describe_refusal(subject: &str, refusal: Refusal, lang: Lang) -> String {
+fn describe_refusal(subject: &str, refusal: Refusal) -> String {
     match refusal {
         Refusal::OutOfMemory => tr!(
-            lang,
             "{subject} refusing writes, because the memory is full (OOM)",
             "{subject} 拒绝写入，因为内存已满（OOM）"
         ),
         Refusal::DiskError => tr!(
-            lang,
             "{subject} refusing writes, because saving to disk fails (MISCONF)",
             "{subject} 拒绝写入，因为数据存不到磁盘上（MISCONF）"
         ),
         Refusal::TooFewReplicas => tr!(
-            lang,
             "{subject} refusing writes, because too few replicas are in sync (NOREPLICAS)",
             "{subject} 拒绝写入，因为从节点不够（NOREPLICAS）"
         ),
         Refusal::Loading => tr!(
-            lang,
             "{subject} refusing writes until the data is loaded (LOADING)",
             "{subject} 正在加载数据，拒绝写入（LOADING）"
         ),
         Refusal::ClusterDown => tr!(
-            lang,
             "{subject} refusing writes, because the cluster seems down (CLUSTERDOWN)",
             "{subject} 认为集群不可用，所以拒绝写入（CLUSTERDOWN）"
         ),
         Refusal::Other => {
-            tr!(lang, "{subject} answering writes with an error", "{subject} 对写入返回错误")
+            tr!("{subject} answering writes with an error", "{subject} 对写入返回错误")
         }
     }
 }

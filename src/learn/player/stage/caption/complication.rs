@@ -31,21 +31,18 @@ impl Scene<'_> {
         let clients = self.listed(&clients);
         Some(if !replaced.is_empty() {
             tr!(
-                self.lang,
                 "The other side has replaced {}, but {clients} cannot get there.",
                 "另一侧已经接替了 {}，但 {clients} 连不过去。",
                 self.listed(&replaced)
             )
         } else if self.stopped_masters().iter().any(|master| self.is_cut_off(master.index())) {
             tr!(
-                self.lang,
                 "The masters near {clients} are a minority, and refuse writes until the network \
                  heals.",
                 "{clients} 所在一侧的主节点是少数派，拒绝写入，只能等网络恢复。"
             )
         } else {
             tr!(
-                self.lang,
                 "No failover will help {clients}, because the other nodes see no fault there.",
                 "其他节点看不出问题，所以不会有故障转移，{clients} 只能等网络恢复。"
             )
@@ -61,12 +58,10 @@ impl Scene<'_> {
         let refuse = self.with_verb(&masters, "refuses", "refuse");
         match self.situation() {
             Situation::NoMajority(_) => Some(tr!(
-                self.lang,
                 "Without a majority, {refuse} writes too.",
                 "凑不成多数，{refuse} 也拒绝写入。"
             )),
             Situation::ShardLost(_) | Situation::Unserved => Some(tr!(
-                self.lang,
                 "While a slot has no working master, {refuse} writes too.",
                 "只要有槽没有可用的主节点，{refuse} 也拒绝写入。"
             )),
@@ -94,7 +89,6 @@ impl Scene<'_> {
             return None;
         }
         Some(tr!(
-            self.lang,
             "With cluster-require-full-coverage no, {} writes.",
             "{} 的 cluster-require-full-coverage 为 no，所以仍然接受写入。",
             self.with_verb(&masters, "still accepts", "still accept")
@@ -112,7 +106,6 @@ impl Scene<'_> {
         if !apart.is_empty() {
             let others = self.listed(&apart);
             return Some(tr!(
-                self.lang,
                 "{master} runs, but {others} cannot reach it, which was enough for a failover.",
                 "{master} 仍在运行，但 {others} 连不上它，这就足以触发故障转移。"
             ));
@@ -123,13 +116,11 @@ impl Scene<'_> {
         }
         Some(if self.is_master(victim) {
             tr!(
-                self.lang,
                 "{master} was given up because its network is slow, and does not know that yet.",
                 "{master} 因为网络太慢被判定为下线，而它自己还不知道。"
             )
         } else {
             tr!(
-                self.lang,
                 "{master} runs, but its network is so slow that it counted as failed.",
                 "{master} 仍在运行，但它的网络太慢，所以被判定为下线。"
             )
@@ -147,7 +138,6 @@ impl Scene<'_> {
         })?;
         let master = self.name(cause.master.index());
         Some(tr!(
-            self.lang,
             "{master} has just started, and waits 2 s in case it has been replaced \
              meanwhile.",
             "{master} 刚刚启动，要先等 2 秒，以防自己已经被接替。"

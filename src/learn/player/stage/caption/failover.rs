@@ -14,32 +14,26 @@ impl Scene<'_> {
     pub(super) fn explain_isolation(&self, master: usize) -> String {
         let state = self.state_of(master);
         if self.is_refusing(master) {
-            tr!(
-                self.lang,
-                "{state}, has noticed, and refuses writes.",
-                "{state}，它已经发现，于是拒绝写入。"
-            )
+            tr!("{state}, has noticed, and refuses writes.", "{state}，它已经发现，于是拒绝写入。")
         } else {
-            tr!(self.lang, "{state}, but still acts as a master.", "{state}，但仍在充当主节点。")
+            tr!("{state}, but still acts as a master.", "{state}，但仍在充当主节点。")
         }
     }
 
     pub(super) fn explain_silence(&self, master: usize) -> String {
         let state = self.absence_of(master).unwrap_or_default();
-        tr!(self.lang, "{state}, but nobody suspects it yet.", "{state}，但还没有节点怀疑它。")
+        tr!("{state}, but nobody suspects it yet.", "{state}，但还没有节点怀疑它。")
     }
 
     pub(super) fn explain_suspicion(&self, master: usize) -> String {
         let state = self.state_of(master);
         if self.is_cluster() {
             tr!(
-                self.lang,
                 "{state}, and others now suspect it (PFAIL).",
                 "{state}，已被标记为疑似下线（PFAIL）。"
             )
         } else {
             tr!(
-                self.lang,
                 "{state}, and a sentinel now suspects it (SDOWN).",
                 "{state}，有哨兵判定它主观下线（SDOWN）。"
             )
@@ -51,13 +45,11 @@ impl Scene<'_> {
         let candidate = self.name(candidate);
         let request = if self.is_cluster() {
             tr!(
-                self.lang,
                 "{candidate} asks the masters for their votes to replace {master}.",
                 "{candidate} 请求主节点投票，由它接替 {master}。"
             )
         } else {
             tr!(
-                self.lang,
                 "{candidate} asks the other sentinels for votes, because a quorum agrees (ODOWN).",
                 "{candidate} 判定它客观下线（ODOWN），开始拉票。"
             )
@@ -70,7 +62,6 @@ impl Scene<'_> {
         let is_late = asked.is_some_and(|asked| asked.at < self.ago(USUAL_PROMOTION));
         if is_late && let Some(promoted) = self.unannounced_master() {
             return tr!(
-                self.lang,
                 "{promoted} has been promoted, but no sentinel in reach sends clients there yet.",
                 "{promoted} 已升为主节点，但哨兵还没有告诉客户端。"
             );
@@ -78,7 +69,6 @@ impl Scene<'_> {
         let master = self.name(victim);
         let leader = self.name(leader);
         let promotion = tr!(
-            self.lang,
             "{leader} leads the failover of {master}.",
             "{leader} 当选，主持 {master} 的故障转移。"
         );
@@ -98,13 +88,11 @@ impl Scene<'_> {
         if let Some(masters) = self.last_to_refuse() {
             let masters = self.listed(&masters);
             return tr!(
-                self.lang,
                 "{winner} is now the master, and tells {masters}, which ends the CLUSTERDOWN.",
                 "{winner} 成为主节点并通知 {masters}，CLUSTERDOWN 随之解除。"
             );
         }
         tr!(
-            self.lang,
             "{winner} is now the master in place of {victim}.",
             "{winner} 接替 {victim}，成为主节点。"
         )
@@ -141,13 +129,11 @@ impl Scene<'_> {
     fn describe_stale_verdict(&self, state: &str) -> String {
         if self.is_cluster() {
             tr!(
-                self.lang,
                 "{state}, but is still marked as failed (FAIL).",
                 "{state}，但仍被标记为下线（FAIL）。"
             )
         } else {
             tr!(
-                self.lang,
                 "{state}, but still counts as down (ODOWN).",
                 "{state}，但仍被判定为客观下线（ODOWN）。"
             )
@@ -157,13 +143,11 @@ impl Scene<'_> {
     fn describe_verdict(&self, state: &str) -> String {
         if self.is_cluster() {
             tr!(
-                self.lang,
                 "{state}, and most masters agree that it has failed (FAIL).",
                 "{state}，多数主节点认定它已下线（FAIL）。"
             )
         } else {
             tr!(
-                self.lang,
                 "{state}, and enough sentinels agree that it has failed (ODOWN).",
                 "{state}，足够多的哨兵认定它客观下线（ODOWN）。"
             )
@@ -173,7 +157,7 @@ impl Scene<'_> {
     /// Puts what is wrong with a node, if anything is, before a sentence.
     fn after_state_of(&self, node: usize, sentence: String) -> String {
         match self.absence_of(node) {
-            Some(state) => tr!(self.lang, "{state}, and {sentence}", "{state}，{sentence}"),
+            Some(state) => tr!("{state}, and {sentence}", "{state}，{sentence}"),
             None => sentence,
         }
     }

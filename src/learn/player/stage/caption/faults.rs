@@ -52,9 +52,9 @@ impl Scene<'_> {
         let suspicion = others.iter().chain([host]).find_map(|it| self.lone_suspicion(it.index()));
         let ones = self.listed(&Hosts::from_iter(alike));
         let others = self.listed(others);
-        let clause = tr!(self.lang, "{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
+        let clause = tr!("{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
         match suspicion {
-            Some(doubt) => Some(tr!(self.lang, "{clause}, so {doubt}", "{clause}，于是 {doubt}")),
+            Some(doubt) => Some(tr!("{clause}, so {doubt}", "{clause}，于是 {doubt}")),
             None => Some(clause),
         }
     }
@@ -72,7 +72,6 @@ impl Scene<'_> {
                 watchers.iter().map(|(sentinel, _)| HostId::new(*sentinel)).collect();
             let quorum = group.quorum;
             return Some(tr!(
-                self.lang,
                 "{} {name} down (SDOWN), short of the quorum of {quorum}",
                 "{} 认为 {name} 主观下线（SDOWN），但凑不够法定人数 {quorum}",
                 self.with_verb(&sentinels, "finds", "find")
@@ -85,7 +84,6 @@ impl Scene<'_> {
             return None;
         }
         Some(tr!(
-            self.lang,
             "{} {name} (PFAIL) without a majority",
             "{} 怀疑 {name}（PFAIL），但持这种看法的主节点没有过半",
             self.with_verb(&doubters, "suspects", "suspect")
@@ -102,31 +100,27 @@ impl Scene<'_> {
             let names = self.listed(&hosts);
             return Some(match &*entry.action {
                 Action::Slow { extra, .. } if receivers.len() > 1 => tr!(
-                    self.lang,
                     "Packets to and from {names} take {} longer",
                     "进出 {names} 的报文要多花 {}",
                     extra.rounded()
                 ),
                 Action::Slow { extra, .. } => tr!(
-                    self.lang,
                     "Packets between {names} and {} take {} longer",
                     "{names} 与 {} 之间的报文要多花 {}",
                     self.listed(receivers),
                     extra.rounded()
                 ),
                 Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => tr!(
-                    self.lang,
                     "The disk of {names} is full, and its last save has failed",
                     "{names} 的磁盘满了，上一次存盘已经失败"
                 ),
                 Action::DiskFull { .. } => {
-                    tr!(self.lang, "The disk of {names} is full", "{names} 的磁盘满了")
+                    tr!("The disk of {names} is full", "{names} 的磁盘满了")
                 }
                 Action::SlowDisk { .. } => {
-                    tr!(self.lang, "The disk of {names} is slow", "{names} 的磁盘很慢")
+                    tr!("The disk of {names} is slow", "{names} 的磁盘很慢")
                 }
                 Action::Error { command, .. } => tr!(
-                    self.lang,
                     "{names} answers {} with an error",
                     "{names} 对 {} 返回错误",
                     command.to_uppercase()
@@ -145,7 +139,6 @@ impl Scene<'_> {
             return None;
         }
         Some(tr!(
-            self.lang,
             "{} in TILT mode after a jump in time, and will find no master down for 30 s",
             "{} 因时间跳变进入 TILT 模式，30 秒内不会认定主节点下线",
             self.with_verb(&hosts, "is", "are")
@@ -198,12 +191,11 @@ impl Scene<'_> {
         let subject = self.nodes_or_zone(&nodes);
         let with = self.with_verb(&clients, "is", "are");
         if nodes.is_empty() {
-            tr!(self.lang, "{with} cut off from all nodes", "{with} 与所有节点都断开了")
+            tr!("{with} cut off from all nodes", "{with} 与所有节点都断开了")
         } else if clients.is_empty() {
-            tr!(self.lang, "{subject} cut off from the other nodes", "{subject} 与其余节点断开了")
+            tr!("{subject} cut off from the other nodes", "{subject} 与其余节点断开了")
         } else {
             tr!(
-                self.lang,
                 "{subject} cut off from the other nodes, and {with} on that side",
                 "{subject} 与其余节点断开了，{with} 也在这一侧"
             )
@@ -213,7 +205,7 @@ impl Scene<'_> {
     /// Returns "Zone a is" if the nodes are a zone, and otherwise "n1 and n2 are".
     fn nodes_or_zone(&self, nodes: &Hosts) -> String {
         match zone_of(self.world, nodes) {
-            Some(zone) => tr!(self.lang, "Zone {zone} is", "可用区 {zone}"),
+            Some(zone) => tr!("Zone {zone} is", "可用区 {zone}"),
             None => self.with_verb(nodes, "is", "are"),
         }
     }

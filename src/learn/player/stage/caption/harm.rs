@@ -108,7 +108,6 @@ impl Scene<'_> {
         self.client_hosts().find(is_affected)?;
         let Ledger { stale_reads, reads, .. } = self.totals.writes.total();
         Some(tr!(
-            self.lang,
             "{stale_reads} of {reads} reads have returned an outdated value.",
             "{reads} 次读取中，有 {stale_reads} 次读到了旧值。"
         ))
@@ -125,7 +124,7 @@ impl Scene<'_> {
                 && !self.service.has_two_masters()
                 && self.writes_at_risk(&Cue::default()).total() == 0
         };
-        let text = tr!(self.lang, "No acknowledged write was lost.", "已确认的写入没有丢失。");
+        let text = tr!("No acknowledged write was lost.", "已确认的写入没有丢失。");
         (is_over && is_measured && is_safe()).then(|| Span::new(text, Ink::Text))
     }
 
@@ -149,7 +148,6 @@ impl Scene<'_> {
         let node = self.name(*self.write_targets(client).first()?);
         let client = self.name(client);
         Some(tr!(
-            self.lang,
             "{client} writes only to {node}, and fails there.",
             "{client} 只往 {node} 写，所以一直失败。"
         ))
@@ -168,7 +166,6 @@ impl Scene<'_> {
         let all = failed + counts.acked;
         let client = self.name(client);
         Some(tr!(
-            self.lang,
             "{failed} of the last {all} writes of {client} have failed or timed out.",
             "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
         ))
@@ -176,13 +173,12 @@ impl Scene<'_> {
 
     fn describe_stuck_client(&self, stuck: &StuckClient) -> String {
         if stuck.span.is_over {
-            return self.lang.scope(|| why_stuck(self.world, &[stuck.client], stuck.setback));
+            return why_stuck(self.world, &[stuck.client], stuck.setback);
         }
         let client = self.name(stuck.client.index());
         let time = stuck.own_part.rounded();
-        let why = self.lang.scope(|| describe_setback(stuck.setback));
+        let why = describe_setback(stuck.setback);
         tr!(
-            self.lang,
             "The servers are ready, but writes of {client} have been failing for {time}: \
              {why}.",
             "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
@@ -193,14 +189,9 @@ impl Scene<'_> {
         let total = self.acknowledged_writes(writes);
         let cause = self.why_lost(cause);
         if count == writes {
-            return tr!(
-                self.lang,
-                "Lost: {total}, because {cause}.",
-                "丢失了 {total}，因为{cause}。"
-            );
+            return tr!("Lost: {total}, because {cause}.", "丢失了 {total}，因为{cause}。");
         }
         tr!(
-            self.lang,
             "Lost: {total}, {count} of them because {cause}.",
             "丢失了 {total}，其中 {count} 次是因为{cause}。"
         )
@@ -209,11 +200,7 @@ impl Scene<'_> {
     fn describe_risk(&self, writes: u64, masters: &BTreeSet<HostId>) -> String {
         let writes = self.acknowledged_writes(writes);
         let names = self.with_verb(masters, "has", "have");
-        tr!(
-            self.lang,
-            "At risk: {writes} that only {names}.",
-            "有 {writes}只在 {names} 上，可能丢失。"
-        )
+        tr!("At risk: {writes} that only {names}.", "有 {writes}只在 {names} 上，可能丢失。")
     }
 
     fn why_lost(&self, cause: Cause) -> &'static str {
@@ -222,14 +209,14 @@ impl Scene<'_> {
         } else {
             cause.explanation()
         };
-        text.get(self.lang)
+        text.get()
     }
 
     fn acknowledged_writes(&self, count: u64) -> String {
         if count == 1 {
-            tr!(self.lang, "{count} acknowledged write", "{count} 次已确认的写入")
+            tr!("{count} acknowledged write", "{count} 次已确认的写入")
         } else {
-            tr!(self.lang, "{count} acknowledged writes", "{count} 次已确认的写入")
+            tr!("{count} acknowledged writes", "{count} 次已确认的写入")
         }
     }
 }

@@ -46,7 +46,7 @@ impl Scene<'_> {
             }
             _ => return None,
         };
-        Some(hint.get(self.lang).into())
+        Some(hint.get().into())
     }
 
     /// Whether the election that is under way is won within a second.

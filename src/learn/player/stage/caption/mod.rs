@@ -115,7 +115,7 @@ impl Scene<'_> {
         match self.describe_causes(self.situation().victim()) {
             Some(causes) if !is_complete && self.unannounced_master().is_none() => {
                 let clause = sentence.trim_end_matches(['.', '。']);
-                Some(tr!(self.lang, "{clause}; {causes}.", "{clause}；{causes}。"))
+                Some(tr!("{clause}; {causes}.", "{clause}；{causes}。"))
             }
             _ => Some(sentence),
         }
@@ -125,11 +125,7 @@ impl Scene<'_> {
     fn weakness(&self) -> Option<String> {
         let Some(fault) = self.first_fault() else { return self.stray_masters() };
         if self.are_writes_fine() {
-            return Some(tr!(
-                self.lang,
-                "{fault}, but writes still succeed.",
-                "{fault}，写入仍能成功。"
-            ));
+            return Some(tr!("{fault}, but writes still succeed.", "{fault}，写入仍能成功。"));
         }
         Some(self.sentence(&fault))
     }
@@ -188,7 +184,7 @@ impl Scene<'_> {
     fn explanation(&self) -> Option<String> {
         Some(match self.situation() {
             Situation::Forming => {
-                tr!(self.lang, "The nodes are starting…", "节点正在启动……")
+                tr!("The nodes are starting…", "节点正在启动……")
             }
             Situation::Healthy | Situation::Damaged | Situation::Weakened => return None,
             Situation::CutOff(node) => self.explain_isolation(node),
@@ -214,18 +210,16 @@ impl Scene<'_> {
     fn introduction(&self) -> String {
         if self.is_cluster() {
             tr!(
-                self.lang,
                 "A simulated Redis Cluster: masters ● share the slots, replicas ○ copy them.",
                 "模拟的 Redis Cluster：主节点（●）分担所有槽，从节点（○）复制主节点。"
             )
         } else if self.world.plan.has_sentinels() {
             tr!(
-                self.lang,
                 "Simulated Redis Sentinel: sentinels ◇ watch a master ● and its replicas ○.",
                 "模拟的 Redis Sentinel：哨兵（◇）监控主节点（●）和它的从节点（○）。"
             )
         } else {
-            tr!(self.lang, "Simulated Redis servers.", "模拟的 Redis 服务器。")
+            tr!("Simulated Redis servers.", "模拟的 Redis 服务器。")
         }
     }
 }

@@ -28,7 +28,6 @@ impl Scene<'_> {
 
     /// `state` says what is wrong with the master.
     pub(super) fn explain_lost_master(&self, master: usize, state: &str) -> String {
-        let _language = self.lang.enter();
         match self.lost_master(master).and_then(|lost| lost.reasons().into_iter().next()) {
             Some(obstacle) => tr!("{state}, and {obstacle}.", "{state}，而且 {obstacle}。"),
             None => tr!("{state}.", "{state}。"),
@@ -37,10 +36,9 @@ impl Scene<'_> {
 
     pub(super) fn explain_restoration(&self) -> Option<String> {
         let outage = self.availability.outages.last()?;
-        let story = self.lang.scope(|| story(self.world, outage));
+        let story = story(self.world, outage);
         let time = outage.span.length().rounded();
         Some(tr!(
-            self.lang,
             "Writes succeeded again after {time}, in which {story}.",
             "{time} 之后恢复写入：此前 {story}。"
         ))
@@ -50,14 +48,12 @@ impl Scene<'_> {
         let victim = self.name(victim);
         let winner = self.name(winner);
         tr!(
-            self.lang,
             "{victim} is back as a replica, and {winner} remains the master.",
             "{victim} 回来了，成为从节点；{winner} 仍是主节点。"
         )
     }
 
     pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> Option<String> {
-        let _language = self.lang.enter();
         let failover = self.failover()?;
         let [victim, winner] = [victim, winner].map(|node| self.name(node));
         let change = tr!("{winner} took over from {victim}", "{winner} 接替了 {victim}");
@@ -80,12 +76,10 @@ impl Scene<'_> {
         let victim = self.name(failover.victim);
         match failover.kind? {
             FailoverKind::Takeover => Some(tr!(
-                self.lang,
                 "TAKEOVER asks for no votes and does not wait for {victim}, so it can lose writes.",
                 "TAKEOVER 不经过投票，也不等 {victim}，所以可能丢失写入。"
             )),
             FailoverKind::Forced => Some(tr!(
-                self.lang,
                 "FORCE does not wait for {victim}, so it can lose writes.",
                 "FORCE 不等 {victim}，所以可能丢失写入。"
             )),
@@ -105,7 +99,6 @@ impl Scene<'_> {
         };
         let masters = self.listed(&self.service.rivals);
         tr!(
-            self.lang,
             "{masters} accept writes to the same keys, until {end}.",
             "{masters} 同时接受对同一批键的写入，直到{end}。"
         )

@@ -10,13 +10,13 @@ impl Scene<'_> {
     pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
         Some(match self.prospect_of(node)?.readiness {
             Readiness::Ready { .. } => {
-                Phrase::new(tr!(self.lang, "✓ protected", "✓ 有保护"), Ink::Good).or("✓")
+                Phrase::new(tr!("✓ protected", "✓ 有保护"), Ink::Good).or("✓")
             }
             Readiness::LosesData { .. } => {
-                Phrase::new(tr!(self.lang, "! data at risk", "! 数据有风险"), Ink::Warn).or("!")
+                Phrase::new(tr!("! data at risk", "! 数据有风险"), Ink::Warn).or("!")
             }
             Readiness::NoNewClients { .. } | Readiness::WaitFails | Readiness::NoRecovery => {
-                Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
+                Phrase::new(tr!("! unprotected", "! 无保护"), Ink::Bad).or("!")
             }
         })
     }
@@ -54,13 +54,11 @@ impl Scene<'_> {
         let warning = match worst.readiness {
             Readiness::Ready { downtime } => return Some(self.explain_readiness(downtime)),
             Readiness::LosesData { .. } => tr!(
-                self.lang,
                 "If {} died now, a replica that is out of sync would take over.",
                 "如果 {} 现在宕机，接替它的会是一个没有同步的从节点。",
                 self.name(worst.master.index())
             ),
             Readiness::WaitFails => tr!(
-                self.lang,
                 "If {} died now, its successor would have too few replicas for WAIT.",
                 "如果 {} 现在宕机，接替者的从节点不够，WAIT 会一直失败。",
                 self.name(worst.master.index())
@@ -77,13 +75,11 @@ impl Scene<'_> {
         let text = if let [only] = self.prospects {
             let master = self.name(only.master.index());
             tr!(
-                self.lang,
                 "If {master} died now, a replica would take over in about {seconds} s.",
                 "如果 {master} 现在宕机，大约 {seconds} 秒后会有从节点接替。"
             )
         } else {
             tr!(
-                self.lang,
                 "If any master died now, a replica would take over within about {seconds} s.",
                 "任何一个主节点现在宕机，大约 {seconds} 秒内都会有从节点接替。"
             )
@@ -94,9 +90,8 @@ impl Scene<'_> {
     fn explain_lack_of_protection(&self, prospect: &Prospect) -> String {
         let master = self.name(prospect.master.index());
         if let Some(obstacle) = &prospect.obstacle {
-            let obstacle = obstacle.get(self.lang);
+            let obstacle = obstacle.get();
             return tr!(
-                self.lang,
                 "If {master} died now, nothing would replace it, because {obstacle}.",
                 "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
             );
@@ -105,16 +100,14 @@ impl Scene<'_> {
         if is_replaced && let Some(cause) = prospect.causes.first() {
             // A replica would take over, but would not serve. One that ties with it might.
             let successor = self.name(cause.master.index());
-            let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
+            let subject = tr!("{successor} would be", "届时 {successor}");
             let state = self.describe_state(cause.reason, &subject);
             return tr!(
-                self.lang,
                 "If {master} died now, writes could stay down: {state}.",
                 "如果 {master} 现在宕机，写入可能无法恢复：{state}。"
             );
         }
         tr!(
-            self.lang,
             "If {master} died now, nothing would replace it.",
             "如果 {master} 现在宕机，没有节点会接替它。"
         )

@@ -37,19 +37,16 @@ impl Scene<'_> {
     fn describe_strays(&self, kind: StrayKind, masters: &BTreeSet<HostId>) -> String {
         match kind {
             StrayKind::KnowsNobody => tr!(
-                self.lang,
                 "{} no other node, and joining takes CLUSTER MEET or redis-cli --cluster add-node.",
                 "{} 不认识其他节点，要加入集群需要 CLUSTER MEET 或 redis-cli --cluster add-node。",
                 self.with_verb(masters, "knows", "know")
             ),
             StrayKind::HasNoSlots => tr!(
-                self.lang,
                 "{} neither slots nor a master to copy.",
                 "{} 没有槽，也不复制任何主节点。",
                 self.with_verb(masters, "has", "have")
             ),
             StrayKind::NotNamedBySentinels => tr!(
-                self.lang,
                 "{} as a master, but the sentinels name another one.",
                 "{} 在充当主节点，但哨兵认定的主节点不是它。",
                 self.with_verb(masters, "acts", "act")

@@ -18,9 +18,9 @@ impl Scene<'_> {
             counts.acked + counts.reads > 0
         };
         let text = if clients.iter().any(has_succeeded) {
-            tr!(self.lang, "ok", "正常")
+            tr!("ok", "正常")
         } else if to >= from + IDLE_TIME {
-            tr!(self.lang, "idle", "空闲")
+            tr!("idle", "空闲")
         } else {
             String::new()
         };
@@ -32,18 +32,14 @@ impl Scene<'_> {
             EpisodeKind::Harm(harm) => self.harm_forms(clients, harm, episode.is_open),
             EpisodeKind::Wait(Some(node)) => {
                 let node = self.name(node.index());
-                vec![
-                    tr!(self.lang, "no reply from {node}", "{node} 没有响应"),
-                    tr!(self.lang, "no reply", "没有响应"),
-                ]
+                vec![tr!("no reply from {node}", "{node} 没有响应"), tr!("no reply", "没有响应")]
             }
             EpisodeKind::Wait(None) => {
-                vec![tr!(self.lang, "requests wait", "请求在等待"), tr!(self.lang, "waits", "等待")]
+                vec![tr!("requests wait", "请求在等待"), tr!("waits", "等待")]
             }
-            EpisodeKind::Disconnected => vec![
-                tr!(self.lang, "disconnected", "连接已断开"),
-                tr!(self.lang, "stopped", "已停止"),
-            ],
+            EpisodeKind::Disconnected => {
+                vec![tr!("disconnected", "连接已断开"), tr!("stopped", "已停止")]
+            }
         };
         let from = episode.time.from;
         match episode.kind {
@@ -59,7 +55,7 @@ impl Scene<'_> {
         let parts = self.harm_parts(clients, harm);
         let mut forms = Vec::new();
         if is_open {
-            forms.push(tr!(self.lang, "{} so far", "累计{}", parts.join(" · ")));
+            forms.push(tr!("{} so far", "累计{}", parts.join(" · ")));
         }
         forms.push(parts.join(" · "));
         for count in (1..parts.len()).rev() {
@@ -85,7 +81,7 @@ impl Scene<'_> {
         let calm = &band.label.forms[0];
         if is_crowded && !calm.is_empty() {
             let sums = self.harm_parts(clients, sum).join(", ");
-            let form = tr!(self.lang, "{calm} (in all: {sums})", "{calm}（合计：{sums}）");
+            let form = tr!("{calm} (in all: {sums})", "{calm}（合计：{sums}）");
             band.label.forms.insert(0, form);
         }
     }
@@ -93,7 +89,6 @@ impl Scene<'_> {
     /// Returns each count with its word, the worst first. Requests of the kind that the lane is
     /// named after need no noun.
     fn harm_parts(&self, clients: &[usize], harm: Harm) -> Vec<String> {
-        let lang = self.lang;
         let Harm { requests, lost, at_risk } = harm;
         let failed = requests.failed();
         let stale = requests.stale_reads;
@@ -101,37 +96,37 @@ impl Scene<'_> {
         let dropped = requests.dropped;
         let is_about_reads = self.is_about_reads(clients);
         let fail = |count: u64| match count {
-            1 => tr!(lang, "1 fails", "失败 1"),
-            _ => tr!(lang, "{count} fail", "失败 {count}"),
+            1 => tr!("1 fails", "失败 1"),
+            _ => tr!("{count} fail", "失败 {count}"),
         };
         let writes = if clients.iter().all(|&it| waits_for_replicas(self.client_spec(it))) {
-            tr!(lang, "{failed} unconfirmed", "未确认 {failed}")
+            tr!("{failed} unconfirmed", "未确认 {failed}")
         } else if is_about_reads {
-            tr!(lang, "writes: {}", "写入{}", fail(failed))
+            tr!("writes: {}", "写入{}", fail(failed))
         } else {
             fail(failed)
         };
         let reads = if is_about_reads {
             fail(failed_reads)
         } else {
-            tr!(lang, "reads: {}", "读取{}", fail(failed_reads))
+            tr!("reads: {}", "读取{}", fail(failed_reads))
         };
         let lost_writes = if is_about_reads {
-            tr!(lang, "writes: {lost} lost", "写入丢失 {lost}")
+            tr!("writes: {lost} lost", "写入丢失 {lost}")
         } else {
-            tr!(lang, "{lost} lost", "丢失 {lost}")
+            tr!("{lost} lost", "丢失 {lost}")
         };
         let mut parts = vec![
             (lost, lost_writes),
-            (at_risk, tr!(lang, "{at_risk} at risk", "可能丢失 {at_risk}")),
-            (stale, tr!(lang, "{stale} stale", "读到旧值 {stale}")),
+            (at_risk, tr!("{at_risk} at risk", "可能丢失 {at_risk}")),
+            (stale, tr!("{stale} stale", "读到旧值 {stale}")),
         ];
         if is_about_reads {
             parts.extend([(failed_reads, reads), (failed, writes)]);
         } else {
             parts.extend([(failed, writes), (failed_reads, reads)]);
         }
-        parts.push((dropped, tr!(lang, "{dropped} dropped", "未发出 {dropped}")));
+        parts.push((dropped, tr!("{dropped} dropped", "未发出 {dropped}")));
         parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
     }
 }

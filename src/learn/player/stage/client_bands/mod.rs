@@ -33,11 +33,7 @@ impl Scene<'_> {
 
     /// Returns "writes" or "reads", whichever the lane of these clients is about.
     pub(super) fn client_activity(&self, clients: &[usize]) -> String {
-        if self.is_about_reads(clients) {
-            tr!(self.lang, "reads", "读取")
-        } else {
-            tr!(self.lang, "writes", "写入")
-        }
+        if self.is_about_reads(clients) { tr!("reads", "读取") } else { tr!("writes", "写入") }
     }
 
     /// Clients that both read and write are shown as readers if some client reads from replicas.

@@ -55,7 +55,6 @@ impl Question {
 
 impl Scene<'_> {
     pub(super) fn belief_list(&self, cue: &Cue) -> ListFigure {
-        let lang = self.lang;
         let believers =
             Vec::from_iter(self.node_hosts().filter(|&it| self.node(it).process.runs()));
         let questions = self.fitting_questions(&believers, cue.room.columns.into());
@@ -67,7 +66,7 @@ impl Scene<'_> {
         let mut groups = Vec::from_iter(groups.into_values());
         groups.sort_by_key(|group| (!self.is_sentinel(believers[group[0]]), group[0]));
 
-        let mut truth = vec![cell(tr!(lang, "in truth", "实际"), Ink::Strong)];
+        let mut truth = vec![cell(tr!("in truth", "实际"), Ink::Strong)];
         truth.extend(questions.iter().map(|it| vec![it.truth.clone()]));
         let mut rows = vec![ListRow { cells: truth, ..ListRow::default() }];
         for group in &groups {
@@ -79,9 +78,9 @@ impl Scene<'_> {
 
         let ids = Vec::from_iter(rows.iter().map(|row| row.id));
         let selected = ids.iter().position(|&id| Some(id) == cue.row).unwrap_or(0);
-        let legend = tr!(lang, "nodes that agree share a row", "看法相同的节点合为一行");
+        let legend = tr!("nodes that agree share a row", "看法相同的节点合为一行");
         let note = Phrase::new(legend, Ink::Faint);
-        let name = tr!(lang, "Beliefs", "节点视角");
+        let name = tr!("Beliefs", "节点视角");
         let mut list = ListFigure::new(name, note, &ids, selected, |index| rows[index].clone());
         list.caption = match ids[selected].checked_sub(1) {
             Some(node) => self.quoted_speech(node),
@@ -94,28 +93,23 @@ impl Scene<'_> {
 
     /// Says about what the nodes disagree.
     fn agreement(&self, questions: &[Question]) -> String {
-        let lang = self.lang;
         let mut disputed = Vec::new();
         for question in questions {
             let answers = question.answers.iter().map(|it| &it.text).filter(|it| !it.is_empty());
             if BTreeSet::from_iter(answers).len() > 1 {
-                disputed.push(question.topic.get(lang));
+                disputed.push(question.topic.get());
             }
         }
         disputed.dedup();
-        let topics = disputed.join(&tr!(lang, ", and on ", "、"));
+        let topics = disputed.join(&tr!(", and on ", "、"));
         let verdict = if disputed.is_empty() {
-            tr!(lang, "The running nodes agree.", "运行中的节点看法一致。")
+            tr!("The running nodes agree.", "运行中的节点看法一致。")
         } else {
-            tr!(lang, "The nodes disagree on {topics}.", "节点对{topics}看法不一。")
+            tr!("The nodes disagree on {topics}.", "节点对{topics}看法不一。")
         };
         let mut answers = questions.iter().flat_map(|question| &question.answers);
         if answers.any(|answer| answer.text.starts_with(STALE)) {
-            return tr!(
-                lang,
-                "{verdict} ≠ marks what is out of date.",
-                "{verdict}带 ≠ 的看法已经过时。"
-            );
+            return tr!("{verdict} ≠ marks what is out of date.", "{verdict}带 ≠ 的看法已经过时。");
         }
         verdict
     }
@@ -172,12 +166,10 @@ impl Scene<'_> {
 
     fn true_state(&self, node: usize) -> Span {
         match self.node(node).process {
-            Process::Up if self.is_cut_off(node) => {
-                Span::new(tr!(self.lang, "cut off", "被隔离"), Ink::Bad)
-            }
-            Process::Up => Span::new(tr!(self.lang, "up", "运行"), Ink::Text),
-            process if process.is_down() => Span::new(tr!(self.lang, "down", "宕机"), Ink::Bad),
-            process => Span::new(process.text().get(self.lang), Ink::Bad),
+            Process::Up if self.is_cut_off(node) => Span::new(tr!("cut off", "被隔离"), Ink::Bad),
+            Process::Up => Span::new(tr!("up", "运行"), Ink::Text),
+            process if process.is_down() => Span::new(tr!("down", "宕机"), Ink::Bad),
+            process => Span::new(process.text().get(), Ink::Bad),
         }
     }
 
@@ -194,7 +186,7 @@ impl Scene<'_> {
                 Opinion::Fine if self.is_responsive(nodes[0]) => Span::new(word, Ink::Faint),
                 Opinion::Fine => Span::new(format!("{STALE}{word}"), Ink::Warn),
                 _ if opinions.len() == 1 => Span::new(word, ink),
-                _ => Span::new(tr!(self.lang, "some {word}", "部分 {word}"), ink),
+                _ => Span::new(tr!("some {word}", "部分 {word}"), ink),
             }
         };
         let mut heading = vec![self.name_span(nodes[0])];
@@ -222,7 +214,6 @@ impl Scene<'_> {
 
     /// Asks who owns the slots, whether the cluster works, and for the epoch.
     fn about_cluster(&self, believers: &[usize], is_coarse: bool) -> Vec<Question> {
-        let lang = self.lang;
         let buses = Vec::from_iter(believers.iter().map(|&it| self.world.bus(HostId::new(it))));
         let ask =
             |topic: Localized, heading: String, truth: Span, answer: &dyn Fn(&Bus) -> Span| {
@@ -239,12 +230,12 @@ impl Scene<'_> {
         let mut questions = Vec::new();
         let blank = || Span::new("", Ink::Faint);
         if ranges.is_empty() || ranges.len() > if is_coarse { 1 } else { MAX_RANGES } {
-            questions.push(ask(SLOTS, tr!(lang, "slot map", "槽映射"), blank(), &|bus| match self
+            questions.push(ask(SLOTS, tr!("slot map", "槽映射"), blank(), &|bus| match self
                 .disputed_ranges(bus)
                 .next()
             {
-                Some(_) => Span::new(tr!(lang, "{STALE}old", "{STALE}过时"), Ink::Warn),
-                None => Span::new(tr!(lang, "right", "正确"), Ink::Faint),
+                Some(_) => Span::new(tr!("{STALE}old", "{STALE}过时"), Ink::Warn),
+                None => Span::new(tr!("right", "正确"), Ink::Faint),
             }));
             ranges.clear();
         }
@@ -264,10 +255,10 @@ impl Scene<'_> {
                 },
             ));
         }
-        questions.push(ask(STATE, tr!(lang, "cluster", "集群"), blank(), &|bus| {
+        questions.push(ask(STATE, tr!("cluster", "集群"), blank(), &|bus| {
             if bus.state_ok { Span::new("ok", Ink::Faint) } else { Span::new("fail", Ink::Bad) }
         }));
-        questions.push(ask(EPOCH, tr!(lang, "epoch", "纪元"), blank(), &|bus| {
+        questions.push(ask(EPOCH, tr!("epoch", "纪元"), blank(), &|bus| {
             Span::new(bus.current_epoch.to_string(), Ink::Faint)
         }));
         questions
@@ -292,7 +283,6 @@ impl Scene<'_> {
 
     /// Asks who the master is, and asks sentinels for their epochs and votes.
     fn about_masters(&self, believers: &[usize]) -> Vec<Question> {
-        let lang = self.lang;
         let views = self.world.sentinel_views();
         let mut masters = Vec::new();
         let mut epochs = Vec::new();
@@ -318,16 +308,11 @@ impl Scene<'_> {
         let roots = Vec::from_iter(self.shards().iter().map(|shard| shard.master));
         let ink = if let [root] = roots[..] { self.colour(root) } else { Ink::Text };
         let truth = Span::new(self.few_names(&roots), ink);
-        let mut questions = vec![Question::new(
-            MASTER,
-            cell(tr!(lang, "master", "主节点"), Ink::Faint),
-            truth,
-            masters,
-        )];
-        for (topic, heading, answers) in [
-            (EPOCH, tr!(lang, "epoch", "纪元"), epochs),
-            (LEADER, tr!(lang, "vote", "投给"), votes),
-        ] {
+        let mut questions =
+            vec![Question::new(MASTER, cell(tr!("master", "主节点"), Ink::Faint), truth, masters)];
+        for (topic, heading, answers) in
+            [(EPOCH, tr!("epoch", "纪元"), epochs), (LEADER, tr!("vote", "投给"), votes)]
+        {
             if answers.iter().any(|answer| !answer.text.is_empty()) {
                 let truth = Span::new("", Ink::Faint);
                 questions.push(Question::new(topic, cell(heading, Ink::Faint), truth, answers));

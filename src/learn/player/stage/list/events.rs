@@ -70,16 +70,14 @@ impl Scene<'_> {
             ListRow { thread: thread(position), ..row }
         };
 
-        let name = tr!(self.lang, "Events", "事件");
-        let legend = tr!(self.lang, "the line joins the causes", "连线串起原因");
+        let name = tr!("Events", "事件");
+        let legend = tr!("the line joins the causes", "连线串起原因");
         let note = self.search_note(search, if first_cause.is_some() { &legend } else { "" });
         let mut list = ListFigure::new(name, note, &ids, selected, row);
         list.is_following = chosen.is_none();
         list.caption = match entries.get(selected) {
             Some(&entry) => self.entry_caption(entry, first_cause.map(|first| entries[first])),
-            None => {
-                cell(tr!(self.lang, "No event so far matches.", "还没有符合的事件。"), Ink::Faint)
-            }
+            None => cell(tr!("No event so far matches.", "还没有符合的事件。"), Ink::Faint),
         };
         list
     }
@@ -103,7 +101,7 @@ impl Scene<'_> {
         if search.is_empty() {
             return Phrase::new(legend, Ink::Faint);
         }
-        Phrase::new(tr!(self.lang, "with “{search}”", "含“{search}”"), Ink::Voice).or("“…”")
+        Phrase::new(tr!("with “{search}”", "含“{search}”"), Ink::Voice).or("“…”")
     }
 
     /// Returns the past rows and the losses in the order of time. Only losses have odd ids.
@@ -141,9 +139,8 @@ impl Scene<'_> {
             Content::Events { row, past } => (row, past),
             Content::Loss(&LostWrites { count, .. }) => {
                 let text = match count {
-                    1 => tr!(self.lang, "1 acknowledged write is lost", "丢失 1 条已确认的写入"),
+                    1 => tr!("1 acknowledged write is lost", "丢失 1 条已确认的写入"),
                     _ => tr!(
-                        self.lang,
                         "{} acknowledged writes are lost",
                         "丢失 {} 条已确认的写入",
                         grouped(count)
@@ -161,7 +158,7 @@ impl Scene<'_> {
         });
         let mut words = cell(text, row.sentence.ink);
         if hosts.len() > 1 {
-            words.push(Span::new(tr!(self.lang, " · also ", " · 还有 "), Ink::Faint));
+            words.push(Span::new(tr!(" · also ", " · 还有 "), Ink::Faint));
             words.extend(self.name_spans(&hosts[1..]));
         }
         vec![self.name_spans(&hosts[..hosts.len().min(1)]), words]
@@ -187,11 +184,10 @@ impl Scene<'_> {
         let back = links.iter().filter(leads_back).count();
         let is_cut = matches!(events[0].fact, Fact::LinkCut { .. });
         let has_sides = out == near.len() * far.len() && out + back == links.len();
-        let lang = self.lang;
         if !has_sides || back != 0 && back != out {
             let count = links.len();
-            let cut = tr!(lang, "{count} one-way links are cut", "{count} 条单向链路断开");
-            let healed = tr!(lang, "{count} one-way links are healed", "{count} 条单向链路恢复");
+            let cut = tr!("{count} one-way links are cut", "{count} 条单向链路断开");
+            let healed = tr!("{count} one-way links are healed", "{count} 条单向链路恢复");
             return Some((Vec::new(), if is_cut { cut } else { healed }));
         }
         let nodes = |side: &[usize]| side.iter().filter(|&&host| self.is_node(host)).count();
@@ -199,22 +195,21 @@ impl Scene<'_> {
             if back > 0 && nodes(&far) < nodes(&near) { (far, near) } else { (near, far) };
         let far = self.few_names(&far);
         let text = match (is_cut, back > 0) {
-            (true, true) => tr!(lang, "is cut off from {far}", "与 {far} 断开"),
-            (true, false) => tr!(lang, "is cut off from {far}, one way", "到 {far} 的方向断开"),
-            (false, _) => tr!(lang, "reaches {far} again", "与 {far} 恢复连通"),
+            (true, true) => tr!("is cut off from {far}", "与 {far} 断开"),
+            (true, false) => tr!("is cut off from {far}, one way", "到 {far} 的方向断开"),
+            (false, _) => tr!("reaches {far} again", "与 {far} 恢复连通"),
         };
         Some((near, text))
     }
 
     /// Explains an entry. One that needs no explanation is repeated in full, with its origin.
     fn entry_caption(&self, entry: Entry<'_>, origin: Option<Entry<'_>>) -> Vec<Span> {
-        let lang = self.lang;
         let said = self.entry_text(entry);
         let explanation = match entry.content {
             Content::Events { past, .. } => self.explain_event(&self.timeline.record()[past[0]]),
             Content::Loss(LostWrites { cause, .. }) => {
-                let why = cause.explanation().get(lang);
-                Some(tr!(lang, "{said}. The cause: {why}.", "{said}。原因：{why}。"))
+                let why = cause.explanation().get();
+                Some(tr!("{said}. The cause: {why}.", "{said}。原因：{why}。"))
             }
         };
         let text = match (explanation, origin) {
@@ -223,12 +218,11 @@ impl Scene<'_> {
                 let time = entry.at.since(origin.at).rounded();
                 let origin = self.entry_text(origin);
                 tr!(
-                    lang,
                     "{said}. It began {time} earlier: {origin}.",
                     "{said}。起因在 {time} 之前：{origin}。"
                 )
             }
-            (None, None) => tr!(lang, "{said}.", "{said}。"),
+            (None, None) => tr!("{said}.", "{said}。"),
         };
         cell(text, Ink::Text)
     }

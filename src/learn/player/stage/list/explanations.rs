@@ -8,49 +8,41 @@ use engine::trace::{Event, Fact, FailoverKind, NodeId};
 
 impl<'a> Scene<'a> {
     pub(super) fn explain_event(&self, event: &Event) -> Option<String> {
-        let lang = self.lang;
         let host = self.name_span(event.host.index()).text;
         let name = |node: &NodeId| self.timeline.names().nick(*node);
         Some(match &event.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => tr!(
-                lang,
                 "{host} no longer answers. The others learn of that only from its silence.",
                 "{host} 不再响应。其他节点只能从它的沉默中得知。"
             ),
             Fact::Pfail { node } => tr!(
-                lang,
                 "{host} has had no answer from {} for cluster-node-timeout. A suspicion changes \
                  nothing until most masters share it.",
                 "{host} 在 cluster-node-timeout 之内没有收到 {} 的响应。多数主节点都怀疑，才会有后果。",
                 name(node)
             ),
             Fact::FailQuorum { node, needed, .. } => tr!(
-                lang,
                 "{host} knows that most masters suspect {} ({needed} needed). It tells every node \
                  that it can reach.",
                 "{host} 得知多数主节点都怀疑 {}（需要 {needed} 个），于是通知所有能联系上的节点。",
                 name(node)
             ),
             Fact::FailMessage { from, node } => tr!(
-                lang,
                 "{} has marked {} FAIL, and {host} believes it without a check of its own.",
                 "{} 已判定 {} FAIL，{host} 不再自己核实，直接采信。",
                 name(from),
                 name(node)
             ),
             Fact::ElectionScheduled { delay_ms: 1.., rank, offset, .. } => tr!(
-                lang,
                 "{host} waits so that the replica with the newest data asks first. Its offset, \
                  {offset}, gives it rank {rank}.",
                 "{host} 先等一会儿，让数据最新的从节点先拉票。它的偏移量是 {offset}，排名 {rank}。"
             ),
             Fact::ElectionStarted { epoch, .. } => tr!(
-                lang,
                 "{host} begins epoch {epoch}, and needs the votes of most masters that own slots.",
                 "{host} 开启纪元 {epoch}，需要多数持有槽的主节点投票。"
             ),
             Fact::VoteGranted { to, epoch } => tr!(
-                lang,
                 "{host} has one vote in epoch {epoch}, and gives it to {}.",
                 "{host} 在纪元 {epoch} 只有一票，投给了 {}。",
                 name(to)
@@ -71,12 +63,10 @@ impl<'a> Scene<'a> {
         let host = self.name(event.host.index());
         self.same_turn(event).find_map(|fact| match fact {
             Fact::TakingOver | Fact::ElectionWon { kind: FailoverKind::Takeover } => Some(tr!(
-                self.lang,
                 "{host} has asked nobody. The claim with the higher epoch wins.",
                 "{host} 没有征求任何节点的同意。纪元更高的声明获胜。"
             )),
             Fact::ElectionWon { .. } => Some(tr!(
-                self.lang,
                 "{host} has the votes of most masters. Its new epoch makes the others accept its \
                  claim.",
                 "{host} 得到了多数主节点的选票。新的纪元让其他节点接受它的声明。"
@@ -86,7 +76,6 @@ impl<'a> Scene<'a> {
     }
 
     fn explain_sentinel(&self, event: &Event, news: &SentinelEvent) -> Option<String> {
-        let lang = self.lang;
         let host = self.name(event.host.index());
         let node = self.name(self.node_in(news.about.as_ref()?.at)?);
         let mut thoughts = self.same_turn(event).filter_map(|fact| match fact {
@@ -95,13 +84,11 @@ impl<'a> Scene<'a> {
         });
         match news.event {
             Kind::Odown => Some(tr!(
-                lang,
                 "Enough sentinels suspect {node}. A failover also needs a leader, whom most of all \
                  sentinels must elect.",
                 "怀疑 {node} 的哨兵已经够数。故障转移还需要由多数哨兵选出领头哨兵。"
             )),
             Kind::Elected => Some(tr!(
-                lang,
                 "{host} leads the failover of {node}: it picks a replica, and promotes it.",
                 "{host} 负责 {node} 的故障转移：挑选一个从节点并提升它。"
             )),
@@ -119,19 +106,16 @@ impl<'a> Scene<'a> {
         kind: Kind,
         thought: &SentinelThought,
     ) -> Option<String> {
-        let lang = self.lang;
         Some(match (kind, thought) {
             (Kind::Sdown, SentinelThought::Down { limit_ms, .. }) => {
                 let limit = Dur::ms(*limit_ms as u64).rounded();
                 tr!(
-                    lang,
                     "{host} has had no good answer from {node} for {limit}. So far, that is only \
                      its own opinion.",
                     "{host} 已有 {limit} 没有收到 {node} 的正常响应。目前这只是它自己的判断。"
                 )
             }
             (Kind::TryFailover, SentinelThought::Candidate { epoch, voters, needed, .. }) => tr!(
-                lang,
                 "{host} wants to lead in epoch {epoch}, and needs {needed} of {voters} votes.",
                 "{host} 想在纪元 {epoch} 领头，需要 {voters} 票中的 {needed} 票。"
             ),
@@ -143,11 +127,10 @@ impl<'a> Scene<'a> {
                     let offset = replica.offset;
                     findings.push(match replica.unfit {
                         Some(why) => {
-                            let why = lang.scope(|| why.text());
-                            tr!(lang, "{name} is unfit: {why}.", "{name} 不合格：{why}。")
+                            let why = why.text();
+                            tr!("{name} is unfit: {why}.", "{name} 不合格：{why}。")
                         }
                         None => tr!(
-                            lang,
                             "{name} has priority {priority}, offset {offset}.",
                             "{name} 优先级 {priority}，偏移量 {offset}。"
                         ),

@@ -64,7 +64,7 @@ impl EventCache {
     ) -> MutexGuard<'_, EventIndex> {
         let mut index = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let record = scene.timeline.record();
-        let wording = Some((search.to_string(), scene.lang));
+        let wording = Some((search.to_string(), Lang::current()));
         // An action changes the run from its time on.
         let last = index.read.checked_sub(1).and_then(|last| record.get(last));
         if index.wording != wording || last != index.last.as_ref() {

@@ -42,7 +42,7 @@ impl Scene<'_> {
         }
         let ids = Vec::from_iter(rows.iter().map(|row| row.id));
         let selected = ids.iter().position(|&id| Some(id) == cue.row).unwrap_or(0);
-        let name = tr!(self.lang, "Node", "节点");
+        let name = tr!("Node", "节点");
         let note = Phrase::new(self.name(node), self.colour(node));
         let mut list = ListFigure::new(name, note, &ids, selected, |index| rows[index].clone());
         if self.node(node).process.runs() {
@@ -54,13 +54,13 @@ impl Scene<'_> {
     /// Returns what a node would say, after its name.
     pub(super) fn quoted_speech(&self, node: usize) -> Vec<Span> {
         let speech = plain(&self.speech(node));
-        cell(tr!(self.lang, "{}: “{}”", "{}：“{}”", self.name(node), speech.trim_end()), Ink::Text)
+        cell(tr!("{}: “{}”", "{}：“{}”", self.name(node), speech.trim_end()), Ink::Text)
     }
 
     /// Returns the topics in a fixed order, so that their ids stay. Most have no facts at times.
     fn topics(&self, node: usize) -> Vec<Topic> {
         let host = HostId::new(node);
-        let topic = |name: Localized, facts| Topic { name: name.get(self.lang).into(), facts };
+        let topic = |name: Localized, facts| Topic { name: name.get().into(), facts };
         let mut topics = vec![
             topic(localized("process", "进程"), self.process_facts(node)),
             topic(localized("trouble", "故障"), self.trouble_facts(node)),
@@ -97,76 +97,63 @@ impl Scene<'_> {
     }
 
     fn process_facts(&self, node: usize) -> Vec<Span> {
-        let lang = self.lang;
         let spec = &self.world.plan.nodes[node];
         let host = &self.world.hosts[HostId::new(node)];
         let process = self.node(node).process;
         let ink = if process == Process::Up { Ink::Good } else { Ink::Bad };
-        let mut facts = vec![Span::new(process.text().get(lang), ink)];
+        let mut facts = vec![Span::new(process.text().get(), ink)];
         facts.push(fact(spec.addr().to_string()));
         if spec.conf.cluster_enabled {
-            facts.push(fact(tr!(lang, "bus port {}", "总线端口 {}", spec.cport())));
+            facts.push(fact(tr!("bus port {}", "总线端口 {}", spec.cport())));
         }
         for (name, place) in [
             (localized("host", "主机"), &host.place.host),
             (localized("rack", "机架"), &host.place.rack),
             (localized("zone", "可用区"), &host.place.zone),
         ] {
-            facts.extend(place.as_ref().map(|place| fact(format!("{} {place}", name.get(lang)))));
+            facts.extend(place.as_ref().map(|place| fact(format!("{} {place}", name.get()))));
         }
         if host.boots > 1 {
-            facts.push(fact(tr!(lang, "started {} times", "启动过 {} 次", host.boots)));
+            facts.push(fact(tr!("started {} times", "启动过 {} 次", host.boots)));
         }
         facts
     }
 
     fn trouble_facts(&self, node: usize) -> Vec<Span> {
-        let lang = self.lang;
         let id = HostId::new(node);
         let host = &self.world.hosts[id];
         let mut texts = Vec::new();
         let hosts = || self.node_hosts().chain(self.client_hosts());
         let cut = Vec::from_iter(hosts().filter(|&other| self.is_cut(node, other)));
         if !cut.is_empty() {
-            texts.push(tr!(lang, "cut off from {}", "与 {} 断开", self.few_names(&cut)));
+            texts.push(tr!("cut off from {}", "与 {} 断开", self.few_names(&cut)));
         }
         let delay = |other: usize| self.world.net.slow.get(&(id, HostId::new(other))).copied();
         let slow = Vec::from_iter(hosts().filter(|&other| delay(other) > Some(Dur::ZERO)));
         if let Some(most) = slow.iter().filter_map(|&other| delay(other)).max() {
             let names = self.few_names(&slow);
-            texts.push(tr!(
-                lang,
-                "up to {} slower to {names}",
-                "到 {names} 最多慢 {}",
-                most.rounded()
-            ));
+            texts.push(tr!("up to {} slower to {names}", "到 {names} 最多慢 {}", most.rounded()));
         }
         let skew = self.clock_ms(node) - ((self.world.plan.epoch_us + self.now().0) / 1000) as i64;
         if skew != 0 {
-            texts.push(tr!(lang, "clock off by {skew:+} ms", "时钟偏差 {skew:+} ms"));
+            texts.push(tr!("clock off by {skew:+} ms", "时钟偏差 {skew:+} ms"));
         }
         if host.disk_full {
-            texts.push(tr!(lang, "disk full", "磁盘已满"));
+            texts.push(tr!("disk full", "磁盘已满"));
         }
         if host.slow_disk > Dur::ZERO {
-            texts.push(tr!(
-                lang,
-                "fsync takes {} longer",
-                "fsync 多用 {}",
-                host.slow_disk.rounded()
-            ));
+            texts.push(tr!("fsync takes {} longer", "fsync 多用 {}", host.slow_disk.rounded()));
         }
         texts.into_iter().map(|text| Span::new(text, Ink::Warn)).collect()
     }
 
     fn replication_facts(&self, server: &Server) -> Vec<Span> {
-        let lang = self.lang;
         let repl = &server.repl;
         let name =
             |address: String| self.node_at(&address).map_or(address, |it| self.name(it).into());
         let mut facts = Vec::new();
         if let Some(master) = repl.masterhost {
-            facts.push(fact(tr!(lang, "replica of {}", "{} 的从节点", name(master.to_string()))));
+            facts.push(fact(tr!("replica of {}", "{} 的从节点", name(master.to_string()))));
             let (link, ink) = match repl.state {
                 LinkState::Connected => (localized("link up", "链路正常"), Ink::Good),
                 LinkState::Transfer => {
@@ -177,57 +164,49 @@ impl Scene<'_> {
                 }
                 _ => (localized("in the handshake", "正在握手"), Ink::Warn),
             };
-            facts.push(Span::new(link.get(lang), ink));
+            facts.push(Span::new(link.get(), ink));
         } else if repl.replicas.is_empty() {
-            facts.push(fact(tr!(lang, "master without a replica", "主节点，没有从节点")));
+            facts.push(fact(tr!("master without a replica", "主节点，没有从节点")));
         } else {
-            facts.push(fact(tr!(lang, "master", "主节点")));
+            facts.push(fact(tr!("master", "主节点")));
         }
         let offset = repl.announced_offset();
-        facts.push(fact(tr!(lang, "offset {offset}", "偏移量 {offset}")));
+        facts.push(fact(tr!("offset {offset}", "偏移量 {offset}")));
         for replica in &repl.replicas {
             let who = name(format!("{}:{}", replica.ip, replica.port));
             let state = replica.state.text();
             let lag = format_bytes((offset - replica.ack_offset).max(0) as u64);
-            facts.push(fact(tr!(
-                lang,
-                "{who} {state}, {lag} unconfirmed",
-                "{who} {state}，{lag} 未确认"
-            )));
+            facts
+                .push(fact(tr!("{who} {state}, {lag} unconfirmed", "{who} {state}，{lag} 未确认")));
         }
         facts.push(fact(format!("replid {}", &replid_text(&repl.replid)[..SHORT_ID])));
         facts
     }
 
     fn data_facts(&self, node: usize, server: &Server) -> Vec<Span> {
-        let lang = self.lang;
         let (keys, bytes) = server.db.keys_and_bytes();
         let size = format_bytes(bytes);
         let mut facts = vec![
-            fact(tr!(lang, "keys: {}, {size}", "{} 个键，{size}", grouped(keys))),
-            fact(tr!(lang, "connections: {}", "{} 个连接", server.sessions.clients.len())),
+            fact(tr!("keys: {}, {size}", "{} 个键，{size}", grouped(keys))),
+            fact(tr!("connections: {}", "{} 个连接", server.sessions.clients.len())),
         ];
         let until = server.sessions.paused_until.unwrap_or(0);
         if let left @ 1.. = until.saturating_sub(self.clock_ms(node) as u64) {
             let left = Dur::ms(left).rounded();
-            facts.push(Span::new(
-                tr!(lang, "holds writes for {left}", "写入还要暂停 {left}"),
-                Ink::Warn,
-            ));
+            facts.push(Span::new(tr!("holds writes for {left}", "写入还要暂停 {left}"), Ink::Warn));
         }
         facts
     }
 
     fn cluster_facts(&self, bus: &Bus) -> Vec<Span> {
-        let lang = self.lang;
         let (state, ink) = if bus.state_ok { ("ok", Ink::Good) } else { ("fail", Ink::Bad) };
         let mut facts = vec![
             Span::new(format!("cluster_state:{state}"), ink),
-            fact(tr!(lang, "slots: {}", "{} 个槽", grouped(bus.me().numslots))),
+            fact(tr!("slots: {}", "{} 个槽", grouped(bus.me().numslots))),
         ];
         let id = self.world.names.node_name(bus.me().id).to_string();
         facts.extend([
-            fact(tr!(lang, "masters with slots: {}", "{} 个主节点有槽", bus.size)),
+            fact(tr!("masters with slots: {}", "{} 个主节点有槽", bus.size)),
             fact(format!(
                 "cluster-node-timeout {}",
                 Dur::ms(bus.conf.cluster_node_timeout).rounded()
@@ -238,22 +217,20 @@ impl Scene<'_> {
     }
 
     fn group_facts(&self, group: &GroupView) -> Vec<Span> {
-        let lang = self.lang;
         let GroupView { master, agreeing, quorum, voters, config_epoch, leader_epoch, .. } = group;
         let mut facts = vec![
-            self.watched(master, tr!(lang, "master {}", "主节点 {}", master.name)),
-            fact(tr!(lang, "quorum {quorum} of {voters}", "法定人数 {quorum}/{voters}")),
-            fact(tr!(lang, "config epoch {config_epoch}", "配置纪元 {config_epoch}")),
+            self.watched(master, tr!("master {}", "主节点 {}", master.name)),
+            fact(tr!("quorum {quorum} of {voters}", "法定人数 {quorum}/{voters}")),
+            fact(tr!("config epoch {config_epoch}", "配置纪元 {config_epoch}")),
         ];
         if *agreeing > 0 {
             facts.push(Span::new(
-                tr!(lang, "suspected by {agreeing}", "{agreeing} 个哨兵怀疑"),
+                tr!("suspected by {agreeing}", "{agreeing} 个哨兵怀疑"),
                 Ink::Warn,
             ));
         }
         if let Some(leader) = &group.leader {
             facts.push(fact(tr!(
-                lang,
                 "voted for {leader} in epoch {leader_epoch}",
                 "在纪元 {leader_epoch} 投给 {leader}"
             )));
@@ -268,8 +245,8 @@ impl Scene<'_> {
         let mut facts = Vec::new();
         for wait in &group.waits {
             let name = match wait.name {
-                "election" => tr!(self.lang, "election", "选举"),
-                "no new try" => tr!(self.lang, "retry delay", "暂不重试"),
+                "election" => tr!("election", "选举"),
+                "no new try" => tr!("retry delay", "暂不重试"),
                 "tilt" => "TILT".into(),
                 setting => setting.into(),
             };
@@ -284,13 +261,9 @@ impl Scene<'_> {
 
     fn watched_replica(&self, replica: &WatchedView) -> Span {
         let WatchedView { name, offset, priority, .. } = replica;
-        let link = if replica.link_up {
-            String::new()
-        } else {
-            tr!(self.lang, ", no link", "，链路断开")
-        };
+        let link =
+            if replica.link_up { String::new() } else { tr!(", no link", "，链路断开") };
         let text = tr!(
-            self.lang,
             "{name}: offset {offset}, priority {priority}{link}",
             "{name}：偏移量 {offset}，优先级 {priority}{link}"
         );
@@ -300,9 +273,9 @@ impl Scene<'_> {
     fn watched_sentinel(&self, peer: &WatchedView) -> Span {
         let name = &peer.name;
         let text = match &peer.voted_for {
-            Some(leader) => tr!(self.lang, "{name} voted for {leader}", "{name} 投给了 {leader}"),
+            Some(leader) => tr!("{name} voted for {leader}", "{name} 投给了 {leader}"),
             None if peer.agrees => {
-                tr!(self.lang, "{name} suspects the master", "{name} 怀疑主节点")
+                tr!("{name} suspects the master", "{name} 怀疑主节点")
             }
             None => name.clone(),
         };

@@ -36,18 +36,16 @@ impl<'a> Scene<'a> {
             self.timed_row(ids[index], packets[index].sent, self.packet_cells(packets[index]))
         };
         let legend = if self.is_cluster() {
-            tr!(self.lang, "on the cluster bus", "集群总线上的")
+            tr!("on the cluster bus", "集群总线上的")
         } else {
-            tr!(self.lang, "from and to sentinels", "哨兵收发的")
+            tr!("from and to sentinels", "哨兵收发的")
         };
         let note = self.search_note(cue.search.trim(), &legend);
-        let mut list =
-            ListFigure::new(tr!(self.lang, "Packets", "报文"), note, &ids, selected, row);
+        let mut list = ListFigure::new(tr!("Packets", "报文"), note, &ids, selected, row);
         list.caption = match packets.get(selected) {
             Some(packet) => self.packet_caption(packet),
             None => {
-                let none =
-                    tr!(self.lang, "No such packet was sent lately.", "最近没有这样的报文。");
+                let none = tr!("No such packet was sent lately.", "最近没有这样的报文。");
                 cell(none, Ink::Faint)
             }
         };
@@ -102,27 +100,22 @@ impl<'a> Scene<'a> {
     }
 
     fn bus_content(&self, packet: &Packet, to: &str) -> Cell {
-        let lang = self.lang;
         let text = match (&packet.body, packet.kind) {
             (Body::Gossip(_), _) => return self.gossip_of(packet),
             (Body::Fail(node), _) => {
-                return cell(
-                    tr!(lang, "{} is FAIL", "{} 已 FAIL", self.name_of_id(*node)),
-                    Ink::Bad,
-                );
+                return cell(tr!("{} is FAIL", "{} 已 FAIL", self.name_of_id(*node)), Ink::Bad);
             }
             (Body::Update { node, config_epoch, .. }, _) => tr!(
-                lang,
                 "{} owns those slots, in epoch {config_epoch}",
                 "这些槽归 {}，纪元 {config_epoch}",
                 self.name_of_id(*node)
             ),
             (_, Kind::AuthRequest) => {
-                tr!(lang, "asks for votes, in epoch {}", "请求投票，纪元 {}", packet.current_epoch)
+                tr!("asks for votes, in epoch {}", "请求投票，纪元 {}", packet.current_epoch)
             }
-            (_, Kind::AuthAck) => tr!(lang, "votes for {to}", "投给 {to}"),
-            (_, Kind::AuthNack) => tr!(lang, "has no vote for {to}", "不投给 {to}"),
-            (_, Kind::MfStart) => tr!(lang, "asks its master to pause writes", "请主节点暂停写入"),
+            (_, Kind::AuthAck) => tr!("votes for {to}", "投给 {to}"),
+            (_, Kind::AuthNack) => tr!("has no vote for {to}", "不投给 {to}"),
+            (_, Kind::MfStart) => tr!("asks its master to pause writes", "请主节点暂停写入"),
             _ => String::new(),
         };
         cell(text, Ink::Text)
@@ -134,7 +127,7 @@ impl<'a> Scene<'a> {
             Message::Request(words) | Message::Published(words) => {
                 words.iter().map(|word| String::from_utf8_lossy(word).into_owned()).collect()
             }
-            Message::Reply(value) => vec![tr!(self.lang, "reply", "回复"), value.to_string()],
+            Message::Reply(value) => vec![tr!("reply", "回复"), value.to_string()],
             _ => vec![String::new()],
         };
         let kind = words.remove(0);
@@ -150,14 +143,14 @@ impl<'a> Scene<'a> {
         let says = match &packet.message {
             Message::Bus(bus) if bus.kind.is_heartbeat() => {
                 let gossip = plain(&cells[4]);
-                tr!(self.lang, "{} Gossip: {gossip}", "{} gossip：{gossip}", self.header_of(bus))
+                tr!("{} Gossip: {gossip}", "{} gossip：{gossip}", self.header_of(bus))
             }
             Message::Bus(bus) => self.header_of(bus),
             _ => format!("{} {}", plain(&cells[3]), plain(&cells[4])),
         };
         let says = shortened(says.trim_end(), MAX_CONTENT);
         cell(
-            tr!(self.lang, "{from} to {to} ({fate}): {says}", "{from} 发给 {to}（{fate}）：{says}"),
+            tr!("{from} to {to} ({fate}): {says}", "{from} 发给 {to}（{fate}）：{says}"),
             Ink::Text,
         )
     }
@@ -168,9 +161,9 @@ impl<'a> Scene<'a> {
         match packet.arrives {
             Some(arrives) => {
                 let time = arrives.since(packet.sent).rounded();
-                tr!(self.lang, "{size}, takes {time}", "{size}，用时 {time}")
+                tr!("{size}, takes {time}", "{size}，用时 {time}")
             }
-            None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),
+            None => tr!("{size}, does not get through", "{size}，无法送达"),
         }
     }
 
@@ -178,11 +171,11 @@ impl<'a> Scene<'a> {
     fn header_of(&self, packet: &Packet) -> String {
         if let Some(master) = packet.slaveof {
             let master = self.name_of_id(master);
-            return tr!(self.lang, "I am a replica of {master}.", "我是 {master} 的从节点。");
+            return tr!("I am a replica of {master}.", "我是 {master} 的从节点。");
         }
         let slots = self.world.names.slots(packet.slots).len();
         let epoch = packet.config_epoch;
-        tr!(self.lang, "I own {slots} slots, epoch {epoch}.", "我负责 {slots} 个槽，纪元 {epoch}。")
+        tr!("I own {slots} slots, epoch {epoch}.", "我负责 {slots} 个槽，纪元 {epoch}。")
     }
 
     /// Says what the sender tells about others, the failing ones first.
@@ -198,13 +191,10 @@ impl<'a> Scene<'a> {
             };
             let node = self.name_of_id(entry.id);
             let (verdict, ink) = self.verdict(opinion);
-            spans.push(Span::new(
-                tr!(self.lang, "{node} is {verdict}   ", "{node} {verdict}   "),
-                ink,
-            ));
+            spans.push(Span::new(tr!("{node} is {verdict}   ", "{node} {verdict}   "), ink));
         }
         if spans.is_empty() {
-            spans.push(Span::new(tr!(self.lang, "none", "没有"), Ink::Faint));
+            spans.push(Span::new(tr!("none", "没有"), Ink::Faint));
         }
         spans
     }

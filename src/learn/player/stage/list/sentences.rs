@@ -6,7 +6,7 @@ use crate::player::{ink::Ink, text};
 use engine::base::{Dur, Id, tr};
 use engine::redis::Addr;
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote};
-use engine::trace::text::{Names, Topic, denied_in};
+use engine::trace::text::{Names, Topic, denied};
 use engine::trace::thought::SentinelThought;
 use engine::trace::{CantFailover, EpochCause, Event, Fact, Level, NodeId};
 
@@ -93,7 +93,7 @@ impl Scene<'_> {
             fact => self.fact_words(fact),
         };
         let text = own.unwrap_or_else(|| {
-            let words = self.lang.scope(|| text::describe(self.timeline, event, self.lang));
+            let words = text::describe(self.timeline, event);
             let is_quoted = weight == Weight::Step || Topic::of(&event.fact) == Topic::Client;
             if is_quoted { words } else { self.with_names(&words) }
         });
@@ -103,66 +103,63 @@ impl Scene<'_> {
     }
 
     fn fact_words(&self, fact: &Fact) -> Option<String> {
-        let lang = self.lang;
         let name = |node: &NodeId| self.timeline.names().nick(*node);
         Some(match fact {
-            Fact::Killed => tr!(lang, "is killed", "被杀死"),
-            Fact::Paused => tr!(lang, "is frozen", "被冻结"),
-            Fact::Resumed => tr!(lang, "wakes up", "恢复运行"),
-            Fact::Started { boot: 2.., .. } => tr!(lang, "starts again", "重新启动"),
-            Fact::Started { .. } => tr!(lang, "starts", "启动"),
+            Fact::Killed => tr!("is killed", "被杀死"),
+            Fact::Paused => tr!("is frozen", "被冻结"),
+            Fact::Resumed => tr!("wakes up", "恢复运行"),
+            Fact::Started { boot: 2.., .. } => tr!("starts again", "重新启动"),
+            Fact::Started { .. } => tr!("starts", "启动"),
             Fact::LinkCut { to, .. } => {
-                tr!(lang, "is cut off from {}", "与 {} 断开", self.name_span(to.index()).text)
+                tr!("is cut off from {}", "与 {} 断开", self.name_span(to.index()).text)
             }
             Fact::LinkHealed { to, .. } => {
-                tr!(lang, "reaches {} again", "与 {} 恢复连通", self.name_span(to.index()).text)
+                tr!("reaches {} again", "与 {} 恢复连通", self.name_span(to.index()).text)
             }
             Fact::Pfail { node } => {
-                tr!(lang, "suspects {} (PFAIL)", "怀疑 {}（PFAIL）", name(node))
+                tr!("suspects {} (PFAIL)", "怀疑 {}（PFAIL）", name(node))
             }
             Fact::FailQuorum { node, reports, .. } => tr!(
-                lang,
                 "marks {} FAIL: {reports} masters suspect it",
                 "判定 {} FAIL：{reports} 个主节点怀疑它",
                 name(node)
             ),
             Fact::FailMessage { node, .. } => {
-                tr!(lang, "hears that {} is FAIL", "得知 {} 已 FAIL", name(node))
+                tr!("hears that {} is FAIL", "得知 {} 已 FAIL", name(node))
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                tr!(lang, "trusts {} again", "不再怀疑 {}", name(node))
+                tr!("trusts {} again", "不再怀疑 {}", name(node))
             }
             Fact::StateChanged { ok: false } => {
-                tr!(lang, "refuses commands (cluster_state:fail)", "拒绝命令（cluster_state:fail）")
+                tr!("refuses commands (cluster_state:fail)", "拒绝命令（cluster_state:fail）")
             }
             Fact::StateChanged { ok: true } => {
-                tr!(lang, "accepts commands (cluster_state:ok)", "接受命令（cluster_state:ok）")
+                tr!("accepts commands (cluster_state:ok)", "接受命令（cluster_state:ok）")
             }
             Fact::ElectionScheduled { delay_ms, rank, .. } => {
                 let delay = Dur::ms((*delay_ms).max(0) as u64).rounded();
-                tr!(lang, "waits to ask: {delay}, at rank {rank}", "等待时机：{delay}，排名 {rank}")
+                tr!("waits to ask: {delay}, at rank {rank}", "等待时机：{delay}，排名 {rank}")
             }
             Fact::ElectionStarted { epoch, .. } => {
-                tr!(lang, "asks for votes, in epoch {epoch}", "请求投票，纪元 {epoch}")
+                tr!("asks for votes, in epoch {epoch}", "请求投票，纪元 {epoch}")
             }
-            Fact::VoteGranted { to, .. } => tr!(lang, "votes for {}", "投给 {}", name(to)),
+            Fact::VoteGranted { to, .. } => tr!("votes for {}", "投给 {}", name(to)),
             Fact::VoteDenied { to, why } => {
-                let why = denied_in(why, lang);
-                tr!(lang, "has no vote for {}: {why}", "不投给 {}：{why}", name(to))
+                let why = denied(why);
+                tr!("has no vote for {}: {why}", "不投给 {}：{why}", name(to))
             }
             Fact::Promoted { from } => {
-                tr!(lang, "replaces {}, and takes its slots", "接替 {}，接管它的槽", name(from))
+                tr!("replaces {}, and takes its slots", "接替 {}，接管它的槽", name(from))
             }
-            Fact::MasterModeEnabled { .. } => tr!(lang, "becomes a master", "成为主节点"),
+            Fact::MasterModeEnabled { .. } => tr!("becomes a master", "成为主节点"),
             Fact::Reconfigured { master } => {
-                tr!(lang, "becomes a replica of {}", "成为 {} 的从节点", name(master))
+                tr!("becomes a replica of {}", "成为 {} 的从节点", name(master))
             }
             Fact::SlotsMoved { to, from, count: 2.. } if from.is_some() => {
                 let [to, from] = [to, from].map(name);
-                tr!(lang, "learns that {to} has slots of {from}", "得知 {to} 接管了 {from} 的槽")
+                tr!("learns that {to} has slots of {from}", "得知 {to} 接管了 {from} 的槽")
             }
             Fact::SentinelNote(SentinelNote::Delay { .. }) => tr!(
-                lang,
                 "holds back its own failover: the last attempt was too recent",
                 "暂不发起故障转移：上次尝试才过去不久"
             ),
@@ -171,34 +168,31 @@ impl Scene<'_> {
     }
 
     fn sentinel_words(&self, news: &SentinelEvent) -> Option<String> {
-        let lang = self.lang;
         let name_at = |place: Place| Some(self.name(self.node_in(place)?));
         if let Detail::Vote { leader, epoch } = &news.detail {
             let leader = self.name(self.sentinel_called(leader)?);
             return Some(tr!(
-                lang,
                 "votes for {leader}, in epoch {epoch}",
                 "投给 {leader}，纪元 {epoch}"
             ));
         }
         if let Detail::Switch { to, .. } = news.detail {
-            return Some(tr!(lang, "names {} as the master", "改认 {} 为主节点", name_at(to)?));
+            return Some(tr!("names {} as the master", "改认 {} 为主节点", name_at(to)?));
         }
         let node = name_at(news.about.as_ref()?.at)?;
         Some(match (news.event, &news.detail) {
-            (Kind::Sdown, _) => tr!(lang, "suspects {node} (SDOWN)", "怀疑 {node}（SDOWN）"),
-            (Kind::SdownCleared, _) => tr!(lang, "trusts {node} again", "不再怀疑 {node}"),
+            (Kind::Sdown, _) => tr!("suspects {node} (SDOWN)", "怀疑 {node}（SDOWN）"),
+            (Kind::SdownCleared, _) => tr!("trusts {node} again", "不再怀疑 {node}"),
             (Kind::Odown, Detail::Agree { count, quorum }) => tr!(
-                lang,
                 "marks {node} ODOWN: {count} agree, and the quorum is {quorum}",
                 "判定 {node} ODOWN：{count} 个哨兵同意，法定人数是 {quorum}"
             ),
             (Kind::TryFailover, _) => {
-                tr!(lang, "starts a failover of {node}", "发起 {node} 的故障转移")
+                tr!("starts a failover of {node}", "发起 {node} 的故障转移")
             }
-            (Kind::Elected, _) => tr!(lang, "is elected leader", "当选领头哨兵"),
-            (Kind::Selected, _) => tr!(lang, "picks {node}", "选中 {node}"),
-            (Kind::Promoted, _) => tr!(lang, "announces {node}", "通告 {node}"),
+            (Kind::Elected, _) => tr!("is elected leader", "当选领头哨兵"),
+            (Kind::Selected, _) => tr!("picks {node}", "选中 {node}"),
+            (Kind::Promoted, _) => tr!("announces {node}", "通告 {node}"),
             _ => return None,
         })
     }

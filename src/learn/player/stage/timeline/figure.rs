@@ -143,20 +143,20 @@ impl Scene<'_> {
             afterwards.took_ink = Ink::Bad;
         }
         TimeFigure {
-            name: tr!(self.lang, "Failover", "故障转移"),
+            name: tr!("Failover", "故障转移"),
             title: Some(self.failover_title(story)),
             is_tally_lit: is_tally_lit && tally.is_some(),
             tally,
             choice: self.choice_of(&story.attempt),
             gutter: layout.gutter,
             width: layout.width,
-            scale_name: tr!(self.lang, "duration", "实际时长"),
+            scale_name: tr!("duration", "实际时长"),
             phases,
             ticks: Vec::new(),
             lanes: self.failover_lanes(&layout, now, cue),
             messages: self.lane_messages(story, &layout),
             now: (!is_over).then_some(now),
-            missing: news.map(|reason| tr!(self.lang, "Blocked: {reason}.", "受阻：{reason}。")),
+            missing: news.map(|reason| tr!("Blocked: {reason}.", "受阻：{reason}。")),
             lit: cue.has(&Pointer::Timeline),
         }
     }
@@ -222,7 +222,7 @@ impl Scene<'_> {
         let mut losses = bands.filter(|(band, _)| band.tone == Tone::Harm).peekable();
         let is_shown =
             losses.peek().is_some() && losses.all(|(_, stop)| *stop >= Some(*afterwards));
-        (!is_shown).then(|| tr!(self.lang, "{count} lost", "丢失 {count}"))
+        (!is_shown).then(|| tr!("{count} lost", "丢失 {count}"))
     }
 
     /// Replaces the middle of a long lane with one band.
@@ -231,7 +231,7 @@ impl Scene<'_> {
         bands.truncate(past + FIRST_BANDS + LATEST_BANDS);
         if past > FIRST_BANDS + LATEST_BANDS + 1 {
             let omitted = FIRST_BANDS..past - LATEST_BANDS;
-            let text = tr!(self.lang, "{} changes", "{} 次变化", omitted.len());
+            let text = tr!("{} changes", "{} 次变化", omitted.len());
             let label = Phrase::new(text, Ink::Faint).or("…");
             let gap = Band { from: bands[FIRST_BANDS].from, label, tone: Tone::Calm };
             bands.splice(omitted, [gap]);
@@ -334,7 +334,6 @@ impl Scene<'_> {
         if attempt.promotion.is_some() {
             return None;
         }
-        let _language = self.lang.enter();
         let lost = self.accounts.lost_master(self.timeline, self.name(attempt.victim))?;
         lost.reasons().into_iter().next()
     }

@@ -17,12 +17,11 @@ pub(crate) const DURATION_WIDTH: u16 = 6;
 
 impl Scene<'_> {
     pub(super) fn failover_title(&self, story: &Story) -> Phrase {
-        let lang = self.lang;
         let clock = self.clock(story.attempt.began);
         let mut forms = self.outcome_forms(story);
         let shortest = forms.last().cloned();
         for form in &mut forms {
-            *form = tr!(lang, "at {clock}: {form}", "始于 {clock}：{form}");
+            *form = tr!("at {clock}: {form}", "始于 {clock}：{form}");
         }
         forms.extend(shortest);
         Phrase::of(forms, Ink::Text)
@@ -34,51 +33,46 @@ impl Scene<'_> {
     }
 
     fn outcome_forms(&self, story: &Story) -> Vec<String> {
-        let lang = self.lang;
         let Attempt { victim, began, promotion } = story.attempt;
         let old = self.name(victim);
         let Some(promotion) = promotion.filter(|it| it.at <= self.now()) else {
             if promotion.is_some_and(|it| it.milestones.is_planned()) {
-                return vec![tr!(lang, "{old} is being replaced by command", "正按命令替换 {old}")];
+                return vec![tr!("{old} is being replaced by command", "正按命令替换 {old}")];
             }
             let time = brief(self.now().since(began));
             return vec![
-                tr!(
-                    lang,
-                    "{old} is not yet replaced, after {time}",
-                    "{old} 过了 {time} 尚未被接替"
-                ),
-                tr!(lang, "{old} is not yet replaced", "{old} 尚未被接替"),
+                tr!("{old} is not yet replaced, after {time}", "{old} 过了 {time} 尚未被接替"),
+                tr!("{old} is not yet replaced", "{old} 尚未被接替"),
             ];
         };
         let new = self.name(promotion.winner);
         let short = if promotion.milestones.is_manual && promotion.milestones.asked.is_none() {
-            tr!(lang, "{new} replaced {old} by TAKEOVER", "{new} 用 TAKEOVER 接替了 {old}")
+            tr!("{new} replaced {old} by TAKEOVER", "{new} 用 TAKEOVER 接替了 {old}")
         } else if promotion.milestones.is_manual {
-            tr!(lang, "{new} replaced {old} by command", "{new} 按命令接替了 {old}")
+            tr!("{new} replaced {old} by command", "{new} 按命令接替了 {old}")
         } else {
-            tr!(lang, "{new} replaced {old}", "{new} 接替了 {old}")
+            tr!("{new} replaced {old}", "{new} 接替了 {old}")
         };
         let length = promotion.at.since(began);
         let timed = match length {
             Dur::ZERO => short.clone(),
-            _ => tr!(lang, "{short} in {}", "{short}，用时 {}", length.rounded()),
+            _ => tr!("{short} in {}", "{short}，用时 {}", length.rounded()),
         };
         let outage = match story.outage {
             None if !self.has_outage_between(began, promotion.at) => {
-                tr!(lang, "no outage", "没有中断")
+                tr!("no outage", "没有中断")
             }
             Some(outage)
                 if outage.is_over && outage.length().0.abs_diff(length.0) >= MIN_OUTAGE.0 =>
             {
-                tr!(lang, "outage {}", "中断 {}", outage.length().rounded())
+                tr!("outage {}", "中断 {}", outage.length().rounded())
             }
             Some(outage) if !outage.is_over && self.now() >= promotion.at + NOTICEABLE => {
-                tr!(lang, "still down", "仍不可用")
+                tr!("still down", "仍不可用")
             }
             _ => return vec![timed, short],
         };
-        vec![tr!(lang, "{timed}; {outage}", "{timed}；{outage}"), timed, short]
+        vec![tr!("{timed}; {outage}", "{timed}；{outage}"), timed, short]
     }
 
     /// Returns for how long the clients have been looking for the new master, while they are.
@@ -86,7 +80,7 @@ impl Scene<'_> {
         let step = story.first_write.filter(|step| !step.is_over_at(self.now()))?;
         let time = brief(step.length_at(self.now()).filter(|length| *length >= NOTICEABLE)?);
         let name = self.name(story.attempt.promotion?.winner);
-        let text = tr!(self.lang, "no write to {name} for {time}", "{time} 内没有写入 {name}");
+        let text = tr!("no write to {name} for {time}", "{time} 内没有写入 {name}");
         Some(Phrase::new(text, Ink::Warn))
     }
 
@@ -98,7 +92,7 @@ impl Scene<'_> {
         time: SimTime,
         width: u16,
     ) -> Vec<String> {
-        let word = |en, zh| localized(en, zh).get(self.lang);
+        let word = |en, zh| localized(en, zh).get();
         let names = match step.kind {
             StepKind::Afterwards => return vec![word("afterwards", "之后").into()],
             StepKind::StillDown => vec![word("still down", "仍不可用")],
@@ -107,7 +101,7 @@ impl Scene<'_> {
                 vec![word("election", "选举")]
             }
             StepKind::Phase(phase) => {
-                let name = failovers::label(phase, !self.is_cluster()).get(self.lang);
+                let name = failovers::label(phase, !self.is_cluster()).get();
                 match phase {
                     Phase::FailedAttempt => vec![name, word("failed", "选举失败")],
                     Phase::ElectionDelay => vec![name, word("delay", "等待")],
@@ -163,7 +157,6 @@ impl Scene<'_> {
 
     /// Returns the forms of what ends a step, longest first.
     pub(super) fn rule_of(&self, step: Step, story: &Story) -> Vec<String> {
-        let lang = self.lang;
         let victim = self.name(story.attempt.victim);
         let all = story.voters.len() + usize::from(self.is_cluster());
         let most = majority(all);
@@ -176,47 +169,44 @@ impl Scene<'_> {
         match (phase, watched) {
             (Phase::Silence, _) => Vec::from_iter(limit.iter().flat_map(|limit| {
                 [
-                    tr!(lang, "{setting}: {limit}", "{setting}：{limit}"),
-                    tr!(lang, "timeout: {limit}", "超时：{limit}"),
+                    tr!("{setting}: {limit}", "{setting}：{limit}"),
+                    tr!("timeout: {limit}", "超时：{limit}"),
                 ]
             })),
             (Phase::Agreement, None) => vec![
                 tr!(
-                    lang,
                     "{most} of the {all} masters must suspect {victim}",
                     "{all} 个主节点中要有 {most} 个怀疑 {victim}"
                 ),
-                tr!(lang, "{most} masters must agree", "需 {most} 个主节点一致"),
+                tr!("{most} masters must agree", "需 {most} 个主节点一致"),
             ],
             (Phase::Agreement, Some(_)) => {
                 let quorum = self.quorum().unwrap_or(most);
                 vec![
                     tr!(
-                        lang,
                         "quorum: {quorum} sentinels must suspect {victim}",
                         "法定人数：要有 {quorum} 个哨兵怀疑 {victim}"
                     ),
-                    tr!(lang, "quorum: {quorum}", "法定人数：{quorum}"),
+                    tr!("quorum: {quorum}", "法定人数：{quorum}"),
                 ]
             }
             (Phase::ElectionDelay, None) => vec![
-                tr!(lang, "random, and longer by rank", "随机，排名越靠后越久"),
-                tr!(lang, "random", "随机"),
+                tr!("random, and longer by rank", "随机，排名越靠后越久"),
+                tr!("random", "随机"),
             ],
             (Phase::Votes, _) => {
                 let needed = most.max(self.quorum().unwrap_or(0));
                 vec![
                     tr!(
-                        lang,
                         "a majority must vote: {needed} of {all}",
                         "需要多数票：{all} 票中的 {needed} 票"
                     ),
-                    tr!(lang, "majority: {needed} of {all}", "多数票：{needed}/{all}"),
+                    tr!("majority: {needed} of {all}", "多数票：{needed}/{all}"),
                 ]
             }
             (Phase::Promotion, _) => vec![
-                tr!(lang, "the leader picks and promotes a replica", "领头哨兵挑选并提升从节点"),
-                tr!(lang, "by the leader", "由领头哨兵执行"),
+                tr!("the leader picks and promotes a replica", "领头哨兵挑选并提升从节点"),
+                tr!("by the leader", "由领头哨兵执行"),
             ],
             _ => Vec::new(),
         }

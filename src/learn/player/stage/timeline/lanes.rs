@@ -243,10 +243,10 @@ impl Scene<'_> {
             }
         } else if count > MAX_NAMES || columns(&name) > room {
             name = count.to_string();
-            role = tr!(self.lang, "{role}", "个{role}");
+            role = tr!("{role}", "个{role}");
             let is_rest = groups.iter().filter(|other| other.part == group.part).count() > 1;
             // Chinese has no plural that could say "others" after a number.
-            let others = if self.lang == Lang::En { "others".into() } else { role.clone() };
+            let others = if Lang::current() == Lang::En { "others".into() } else { role.clone() };
             let roles = if is_rest { [others, role] } else { [role, others] };
             role = first_fitting(roles, room.saturating_sub(columns(&name) + 1));
         }
@@ -267,7 +267,7 @@ impl Scene<'_> {
             }
             Part::Client => [localized("client", "客户端"), localized("clients", "客户端")],
         };
-        if count == 1 { one } else { several }.get(self.lang)
+        if count == 1 { one } else { several }.get()
     }
 
     /// Returns the bands of a lane. If nodes share it, a band begins when the first of them takes
@@ -305,7 +305,7 @@ impl Scene<'_> {
             let subject = match hosts.len() {
                 count if count == lane_size => return forms,
                 ..=MAX_NAMES => self.names(&Vec::from_iter(hosts.iter().copied())),
-                count => tr!(self.lang, "{count}", "{count} 个"),
+                count => tr!("{count}", "{count} 个"),
             };
             forms.iter().map(|form| format!("{subject} {form}")).collect()
         };
@@ -357,7 +357,7 @@ impl Scene<'_> {
             && let Some(word) = newest.first()
         {
             let length = next.from.since(state.from).rounded();
-            forms.push(tr!(self.lang, "{word} for {length}", "{word} {length}"));
+            forms.push(tr!("{word} for {length}", "{word} {length}"));
         }
         for form in newest {
             if forms.last().is_none_or(|longer| columns(&form) < columns(longer)) {
@@ -390,7 +390,7 @@ impl Scene<'_> {
             let healed = histories.end_of(fault, client, network.from);
             if let Some(healed) = healed.filter(|at| *at + LONG_AFTER_HEALING < end) {
                 let time = format_clock(self.relative(healed));
-                word = tr!(self.lang, "{word} until {time}", "{time} 前{word}");
+                word = tr!("{word} until {time}", "{time} 前{word}");
             }
             let longer = band.label.forms.iter().map(|form| {
                 if form.is_empty() { word.clone() } else { format!("{word}{AND}{form}") }

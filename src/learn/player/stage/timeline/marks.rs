@@ -70,7 +70,6 @@ impl EventReader<'_, '_> {
     }
 
     fn read_cluster_node(&mut self) -> Option<Activity> {
-        let lang = self.scene.lang;
         let victim = self.victim;
         let replica =
             |host: HostId| Some(host.index()).filter(|it| self.story.replicas.contains(it));
@@ -80,7 +79,7 @@ impl EventReader<'_, '_> {
                 None
             }
             EventKind::HearsVerdict { from } => {
-                let text = tr!(lang, "{} is FAIL", "{} 已 FAIL", self.scene.name(victim));
+                let text = tr!("{} is FAIL", "{} 已 FAIL", self.scene.name(victim));
                 let verdict = Activity::Condemns(victim);
                 self.add_message(from?.index(), Some(verdict), Span::new(text, Ink::Bad));
                 Some(verdict)
@@ -117,7 +116,7 @@ impl EventReader<'_, '_> {
             EventKind::Commanded(FailoverKind::Manual) => Activity::Commanded("CLUSTER FAILOVER"),
             EventKind::Commanded(FailoverKind::Forced) => Activity::Commanded("FAILOVER FORCE"),
             EventKind::LearnsOffset => {
-                let label = Span::new(tr!(self.scene.lang, "my offset", "我的偏移量"), Ink::Text);
+                let label = Span::new(tr!("my offset", "我的偏移量"), Ink::Text);
                 self.add_message(self.victim, Some(Activity::HoldsWrites), label);
                 return None;
             }
@@ -185,17 +184,17 @@ impl EventReader<'_, '_> {
 
     fn add_suspicion_of(&mut self, reporter: usize) {
         let victim = self.scene.name(self.victim);
-        let text = tr!(self.scene.lang, "{victim} seems down", "{victim} 疑似下线");
+        let text = tr!("{victim} seems down", "{victim} 疑似下线");
         self.add_message(reporter, None, Span::new(text, Ink::Warn));
     }
 
     fn add_request_of(&mut self, candidate: usize) {
-        let label = Span::new(tr!(self.scene.lang, "vote?", "拉票"), Ink::Text);
+        let label = Span::new(tr!("vote?", "拉票"), Ink::Text);
         self.add_message(candidate, Some(Activity::Asks), label);
     }
 
     fn add_vote_of(&mut self, voter: usize) {
-        let label = Span::new(tr!(self.scene.lang, "yes", "同意"), self.scene.colour(self.victim));
+        let label = Span::new(tr!("yes", "同意"), self.scene.colour(self.victim));
         self.add_message(voter, Some(Activity::Voted(self.host)), label);
     }
 

@@ -170,8 +170,7 @@ impl Scene<'_> {
 
     /// Returns the forms of a fault's label, longest first.
     pub(super) fn fault_forms(&self, fault: &Fault) -> Vec<String> {
-        let lang = self.lang;
-        let word = |en, zh| vec![localized(en, zh).get(lang).to_string()];
+        let word = |en, zh| vec![localized(en, zh).get().to_string()];
         match fault {
             Fault::NotStarted => word("not started", "未启动"),
             Fault::Killed => word("killed", "被杀死"),
@@ -188,32 +187,28 @@ impl Scene<'_> {
             Fault::Cut { peers, is_one_way } => self.cut_forms(peers, *is_one_way),
             Fault::Slow { peers, extra } => {
                 let extra = extra.readable();
-                let mut forms = vec![tr!(lang, "slow: +{extra}", "慢：+{extra}")];
+                let mut forms = vec![tr!("slow: +{extra}", "慢：+{extra}")];
                 if peers.named.is_empty() {
-                    forms.insert(0, tr!(lang, "slow network: +{extra}", "网络慢：+{extra}"));
+                    forms.insert(0, tr!("slow network: +{extra}", "网络慢：+{extra}"));
                 } else {
                     let peers = self.names(&peers.named);
-                    let long =
-                        tr!(lang, "slow link to {peers}: +{extra}", "到 {peers} 慢：+{extra}");
-                    forms = vec![long, tr!(lang, "slow to {peers}", "到 {peers} 慢")];
+                    let long = tr!("slow link to {peers}: +{extra}", "到 {peers} 慢：+{extra}");
+                    forms = vec![long, tr!("slow to {peers}", "到 {peers} 慢")];
                 }
                 [forms, word("slow", "慢")].concat()
             }
             Fault::Tilt => vec![
-                tr!(lang, "in TILT: does not act", "处于 TILT：不行动"),
-                tr!(lang, "in TILT", "处于 TILT"),
+                tr!("in TILT: does not act", "处于 TILT：不行动"),
+                tr!("in TILT", "处于 TILT"),
                 "TILT".into(),
             ],
             Fault::DiskFull => word("disk full", "磁盘满"),
             Fault::SlowDisk(extra) => {
-                let long = tr!(lang, "slow disk: +{}", "磁盘慢：+{}", extra.readable());
-                vec![long, tr!(lang, "slow disk", "磁盘慢")]
+                let long = tr!("slow disk: +{}", "磁盘慢：+{}", extra.readable());
+                vec![long, tr!("slow disk", "磁盘慢")]
             }
             Fault::Fails(command) => {
-                vec![
-                    tr!(lang, "errors for {command}", "{command} 报错"),
-                    tr!(lang, "errors", "报错"),
-                ]
+                vec![tr!("errors for {command}", "{command} 报错"), tr!("errors", "报错")]
             }
             Fault::Refuses(refusal) => {
                 self.activity_forms(Activity::RefusesWrites(*refusal), false)
@@ -221,91 +216,83 @@ impl Scene<'_> {
             Fault::Clock(ms) => {
                 let sign = if *ms < 0 { '-' } else { '+' };
                 let time = Dur::ms(ms.unsigned_abs()).rounded();
-                vec![
-                    tr!(lang, "clock {sign}{time}", "时钟 {sign}{time}"),
-                    tr!(lang, "clock", "时钟"),
-                ]
+                vec![tr!("clock {sign}{time}", "时钟 {sign}{time}"), tr!("clock", "时钟")]
             }
         }
     }
 
     fn cut_forms(&self, peers: &Peers, is_one_way: bool) -> Vec<String> {
-        let lang = self.lang;
         let names = self.names(&peers.named);
         let mut forms = Vec::new();
         if !names.is_empty() {
-            forms.push(tr!(lang, "cut off from {names}", "与 {names} 断开"));
+            forms.push(tr!("cut off from {names}", "与 {names} 断开"));
         } else if !peers.are_most {
-            forms.push(tr!(lang, "cut off from some", "与部分节点断开"));
+            forms.push(tr!("cut off from some", "与部分节点断开"));
         }
-        forms.push(tr!(lang, "cut off", "被隔离"));
+        forms.push(tr!("cut off", "被隔离"));
         if is_one_way {
-            forms.insert(0, tr!(lang, "{}, one-way", "{}（单向）", forms[0]));
+            forms.insert(0, tr!("{}, one-way", "{}（单向）", forms[0]));
         }
         forms
     }
 
     /// Returns the forms of an activity's label, longest first.
     pub(super) fn activity_forms(&self, activity: Activity, is_plural: bool) -> Vec<String> {
-        let lang = self.lang;
         let s = if is_plural { "" } else { "s" };
-        let verb = |en: &str, zh: &str| tr!(lang, "{en}{s}", "{zh}");
+        let verb = |en: &str, zh: &str| tr!("{en}{s}", "{zh}");
         let of = |word: String, node: usize| vec![format!("{word} {}", self.name(node)), word];
         let for_node = |word: String, node: usize| {
-            vec![tr!(lang, "{word} for {}", "{word} {}", self.name(node)), word]
+            vec![tr!("{word} for {}", "{word} {}", self.name(node)), word]
         };
         match activity {
-            Activity::Running => vec![tr!(lang, "running", "运行中"), tr!(lang, "up", "运行")],
+            Activity::Running => vec![tr!("running", "运行中"), tr!("up", "运行")],
             Activity::Watches(node) => {
                 let word = if is_plural { "watch" } else { "watches" };
-                vec![format!("{} {}", localized(word, "监控").get(lang), self.name(node))]
+                vec![format!("{} {}", localized(word, "监控").get(), self.name(node))]
             }
             Activity::Hears(node) => {
                 vec![format!("{} {}", verb("hear", "连得上"), self.name(node))]
             }
             Activity::Waits(node) => for_node(verb("wait", "等待"), node),
-            Activity::Copies(node) => vec![tr!(lang, "copy of {}", "{} 的副本", self.name(node))],
-            Activity::Demoted(node) => vec![
-                tr!(lang, "replica of {}", "{} 的从节点", self.name(node)),
-                tr!(lang, "replica", "从节点"),
-            ],
+            Activity::Copies(node) => vec![tr!("copy of {}", "{} 的副本", self.name(node))],
+            Activity::Demoted(node) => {
+                vec![tr!("replica of {}", "{} 的从节点", self.name(node)), tr!("replica", "从节点")]
+            }
             Activity::Syncs(node) => vec![
-                tr!(lang, "full sync from {}", "从 {} 全量同步", self.name(node)),
-                tr!(lang, "full sync", "全量同步"),
+                tr!("full sync from {}", "从 {} 全量同步", self.name(node)),
+                tr!("full sync", "全量同步"),
             ],
-            Activity::HasNoSlots => vec![tr!(lang, "no slots", "没有槽")],
+            Activity::HasNoSlots => vec![tr!("no slots", "没有槽")],
             Activity::RefusesWrites(refusal) => {
                 let word = verb("refuse", "拒绝");
-                let long = tr!(lang, "{word} writes", "{word}写入");
-                let coded =
-                    refusal.code().map(|code| tr!(lang, "{long}: {code}", "{long}：{code}"));
+                let long = tr!("{word} writes", "{word}写入");
+                let coded = refusal.code().map(|code| tr!("{long}: {code}", "{long}：{code}"));
                 coded.into_iter().chain([long, word]).collect()
             }
             Activity::HoldsWrites => {
                 let word = verb("hold", "暂停");
-                vec![tr!(lang, "{word} writes", "{word}写入"), word]
+                vec![tr!("{word} writes", "{word}写入"), word]
             }
             Activity::Suspects(node) => {
                 let forms = of(verb("suspect", "怀疑"), node);
                 let flag = if self.is_cluster() { "PFAIL" } else { "SDOWN" };
-                [vec![tr!(lang, "{} ({flag})", "{}（{flag}）", forms[0])], forms].concat()
+                [vec![tr!("{} ({flag})", "{}（{flag}）", forms[0])], forms].concat()
             }
             Activity::Condemns(node) => {
                 let flag = if self.is_cluster() { "FAIL" } else { "ODOWN" };
                 vec![format!("{} {} {flag}", verb("mark", "判定"), self.name(node)), flag.into()]
             }
-            Activity::Denied(node) => for_node(tr!(lang, "no vote", "不投票"), node),
+            Activity::Denied(node) => for_node(tr!("no vote", "不投票"), node),
             Activity::GaveUp(defeat) => {
-                let reason = defeat.reason().get(lang);
-                vec![tr!(lang, "{reason}: gave up", "{reason}：放弃"), reason.into()]
+                let reason = defeat.reason().get();
+                vec![tr!("{reason}: gave up", "{reason}：放弃"), reason.into()]
             }
-            Activity::Voted(node) => vec![
-                tr!(lang, "voted for {}", "已投给 {}", self.name(node)),
-                tr!(lang, "voted", "已投票"),
-            ],
+            Activity::Voted(node) => {
+                vec![tr!("voted for {}", "已投给 {}", self.name(node)), tr!("voted", "已投票")]
+            }
             Activity::AwaitsTurn => {
                 let word = verb("wait", "等待");
-                vec![tr!(lang, "{word} to ask", "{word}时机"), word]
+                vec![tr!("{word} to ask", "{word}时机"), word]
             }
             Activity::Commanded(command) => {
                 let last_word = command.rsplit(' ').next().unwrap_or(command);
@@ -313,18 +300,18 @@ impl Scene<'_> {
             }
             Activity::Asks => {
                 let word = verb("ask", "拉票");
-                let long = tr!(lang, "{word} for votes", "正在{word}");
+                let long = tr!("{word} for votes", "正在{word}");
                 if self.is_cluster() {
                     return vec![long, word];
                 }
                 // A sentinel asks in the instant in which it has counted a quorum.
-                let reasoned = |text: &str| tr!(lang, "ODOWN: {text}", "ODOWN：{text}");
+                let reasoned = |text: &str| tr!("ODOWN: {text}", "ODOWN：{text}");
                 vec![reasoned(&long), reasoned(&word), word]
             }
-            Activity::Leads => vec![tr!(lang, "leader", "领头")],
+            Activity::Leads => vec![tr!("leader", "领头")],
             Activity::Promotes(node) => of(verb("promote", "提升"), node),
-            Activity::MasterToo => vec![tr!(lang, "master too", "也是主节点")],
-            Activity::Master => vec![tr!(lang, "master", "主节点")],
+            Activity::MasterToo => vec![tr!("master too", "也是主节点")],
+            Activity::Master => vec![tr!("master", "主节点")],
         }
     }
 }

@@ -101,7 +101,7 @@ impl Scene<'_> {
             lanes.push(self.lane(group, groups, spans(&placed, self.now(), now, width), cue));
         }
         TimeFigure {
-            name: tr!(self.lang, "Timeline", "时间线"),
+            name: tr!("Timeline", "时间线"),
             gutter,
             width,
             ticks: self.ticks(time.clone(), column, width, cue),

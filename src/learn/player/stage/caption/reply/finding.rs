@@ -26,12 +26,10 @@ impl Scene<'_> {
         let snapshot = || self.accounts.around_action.of(self.timeline, last);
         match (reply.exchange.status, reply.error()) {
             (CommandStatus::Refused, _) => vec![tr!(
-                self.lang,
                 "The command never reached {name}, so it has done nothing.",
                 "命令没有到达 {name}，所以什么也没做。"
             )],
             (CommandStatus::Pending, _) => vec![tr!(
-                self.lang,
                 "{name} has not replied to the command yet.",
                 "{name} 还没有响应这条命令。"
             )],
@@ -45,7 +43,7 @@ impl Scene<'_> {
 
     fn tool_outcome(&self, exchange: &CommandExchange) -> Vec<String> {
         if exchange.status == CommandStatus::Pending {
-            return vec![tr!(self.lang, "redis-cli is still at work.", "redis-cli 还在执行。")];
+            return vec![tr!("redis-cli is still at work.", "redis-cli 还在执行。")];
         }
         let is_complaint = |line: &str| COMPLAINT_MARKS.iter().any(|mark| line.starts_with(mark));
         let has_complaint = exchange.reply.iter().any(|line| is_complaint(line));
@@ -53,7 +51,6 @@ impl Scene<'_> {
             return Vec::new();
         }
         vec![tr!(
-            self.lang,
             "redis-cli reports a problem in its output.",
             "redis-cli 发现了问题，详见它的输出。"
         )]
@@ -91,11 +88,7 @@ impl Scene<'_> {
             return vec![self.describe_different_slots(one, other, name)];
         }
         if reply.meaning().is_some() && error_code(error) != "READONLY" {
-            return vec![tr!(
-                self.lang,
-                "{name} has refused the command.",
-                "{name} 拒绝了这条命令。"
-            )];
+            return vec![tr!("{name} has refused the command.", "{name} 拒绝了这条命令。")];
         }
         let takers = snapshot.takers(reply.words());
         let Some(takers) = takers.filter(|it| !it.is_empty() && !it.contains(&host)) else {
@@ -107,17 +100,10 @@ impl Scene<'_> {
             self.describe_error(error, name)
         } else {
             let role = self.describe_role(self.role_in(&snapshot.before, node));
-            tr!(
-                self.lang,
-                "{name}, {role}, has refused the command.",
-                "{name} 是{role}，它拒绝了这条命令。"
-            )
+            tr!("{name}, {role}, has refused the command.", "{name} 是{role}，它拒绝了这条命令。")
         };
         let takers = self.listed(takers);
-        vec![
-            rejection,
-            tr!(self.lang, "{takers} would have accepted it.", "发给 {takers} 则可以执行。"),
-        ]
+        vec![rejection, tr!("{takers} would have accepted it.", "发给 {takers} 则可以执行。")]
     }
 
     /// Returns the node that a MOVED or an ASK names.
@@ -132,7 +118,6 @@ impl Scene<'_> {
         let name = self.name(node);
         if reply.exchange.reply.first().is_some_and(|line| &**line == "QUEUED") {
             return vec![tr!(
-                self.lang,
                 "{name} has only queued the command, until EXEC.",
                 "{name} 只是把命令排入队列，EXEC 时才会执行。"
             )];
@@ -140,7 +125,6 @@ impl Scene<'_> {
         let Some(key) = reply.keys().into_iter().next() else {
             let Some(summary) = reply.summary() else { return Vec::new() };
             return vec![tr!(
-                self.lang,
                 "{name} has run the command for itself alone: “{summary}”.",
                 "{name} 执行了这条命令，它只涉及这一个节点：“{summary}”。"
             )];
@@ -150,7 +134,6 @@ impl Scene<'_> {
         if let Some(master) = before.followed_by(host) {
             let master = self.name(master.index());
             findings.push(tr!(
-                self.lang,
                 "{name} has used its own copy, which can differ from that of its master \
                  {master}.",
                 "{name} 用的是自己的副本，可能与它的主节点 {master} 不一致。"
@@ -159,7 +142,6 @@ impl Scene<'_> {
             findings.push(self.describe_write(name));
         } else if !self.is_cluster() {
             findings.push(tr!(
-                self.lang,
                 "{name} has answered as a master, from its own memory.",
                 "{name} 作为主节点，用自己内存里的数据作了回复。"
             ));
@@ -178,16 +160,13 @@ impl Scene<'_> {
                 let asked = reply.addressee(self.world).map_or("", |asked| self.name(asked));
                 let code = error_code(&hop.error);
                 Some(tr!(
-                    self.lang,
                     "{place}, so {asked} replied {code}, and redis-cli went on to {name}.",
                     "{place}，所以 {asked} 返回 {code}，redis-cli 随即转向 {name}。"
                 ))
             }
-            None if self.is_cluster() => Some(tr!(
-                self.lang,
-                "{place}, and {name} has served it.",
-                "{place}，由 {name} 处理。"
-            )),
+            None if self.is_cluster() => {
+                Some(tr!("{place}, and {name} has served it.", "{place}，由 {name} 处理。"))
+            }
             None => None,
         }
     }
@@ -206,21 +185,18 @@ impl Scene<'_> {
         let to = self.name(to);
         if error_code(error) == "ASK" {
             tr!(
-                self.lang,
                 "{place}, which is moving to {to}, and {from} replied ASK because it lacks the \
                  key.",
                 "{place}，这个槽正在迁往 {to}，而 {from} 上没有这个键，所以返回 ASK。"
             )
         } else if is_replica_of_owner {
             tr!(
-                self.lang,
                 "{place}, and the replica {from} replied MOVED, because it serves only reads \
                  after READONLY.",
                 "{place}，从节点 {from} 只在 READONLY 之后提供读取，所以返回 MOVED。"
             )
         } else {
             tr!(
-                self.lang,
                 "{place}, so {from} replied MOVED and named {to} as its owner.",
                 "{place}，所以 {from} 返回 MOVED，指出这个槽归 {to}。"
             )
@@ -231,7 +207,6 @@ impl Scene<'_> {
         let [slot, other_slot] = [one, other].map(key_slot);
         let [one, other] = [one, other].map(key_name);
         tr!(
-            self.lang,
             "{one} is in slot {slot} and {other} in slot {other_slot}, so {name} has refused.",
             "{one} 在槽 {slot}，{other} 在槽 {other_slot}，所以 {name} 拒绝执行。"
         )
@@ -240,23 +215,17 @@ impl Scene<'_> {
     fn describe_error(&self, error: &str, name: &str) -> String {
         let first_sentence = error.split(". ").next().unwrap_or(error);
         let why = first_sentence.trim_start_matches("ERR ").trim_end_matches(['.', ' ']);
-        tr!(
-            self.lang,
-            "{name} has refused the command: “{why}”.",
-            "{name} 拒绝了这条命令，理由是“{why}”。"
-        )
+        tr!("{name} has refused the command: “{why}”.", "{name} 拒绝了这条命令，理由是“{why}”。")
     }
 
     fn describe_write(&self, name: &str) -> String {
         if self.is_cluster() {
             tr!(
-                self.lang,
                 "{name} replied without waiting for a replica.",
                 "{name} 没有等从节点，就直接回复了。"
             )
         } else {
             tr!(
-                self.lang,
                 "{name} has taken the write as a master, and replied without waiting for a \
                  replica.",
                 "{name} 作为主节点接受了写入，没有等从节点就回复了。"
@@ -279,20 +248,16 @@ impl Scene<'_> {
         let node = self.name(node.index());
         let key = key_name(key);
         match (stored, written) {
-            _ if has_expired => Some(tr!(self.lang, "{key} has expired.", "{key} 已经过期。")),
+            _ if has_expired => Some(tr!("{key} has expired.", "{key} 已经过期。")),
             (Some(stored), Some(written)) if stored.object == written.object => Some(tr!(
-                self.lang,
                 "{node} has the value of the latest write.",
                 "{node} 上有最近一次写入的值。"
             )),
             (_, Some(_)) => Some(tr!(
-                self.lang,
                 "{node} does not have the value that was last written to {key}.",
                 "{node} 上没有最近一次写入 {key} 的值。"
             )),
-            (None, None) => {
-                Some(tr!(self.lang, "{node} has no key {key}.", "{node} 上没有键 {key}。"))
-            }
+            (None, None) => Some(tr!("{node} has no key {key}.", "{node} 上没有键 {key}。")),
             (Some(_), None) => None,
         }
     }
@@ -302,11 +267,10 @@ impl Scene<'_> {
         let tag = hash_tag(key);
         let name = key_name(key);
         if tag.len() == key.len() {
-            return tr!(self.lang, "The key {name} is in slot {slot}", "键 {name} 在槽 {slot}");
+            return tr!("The key {name} is in slot {slot}", "键 {name} 在槽 {slot}");
         }
         let tag = key_name(tag);
         tr!(
-            self.lang,
             "Only the tag {tag} is hashed, so {name} is in slot {slot}",
             "只有标签 {tag} 参与计算，所以 {name} 在槽 {slot}"
         )
