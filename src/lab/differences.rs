@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, fmt::Display, path::Path};
 
 use super::provenance::{Files, HIDDEN};
-use engine::base::{Error, Lang, localized, text, tr};
+use engine::base::{Error, localized, text, tr};
 use support::shorten;
 
 const MAX_LINE_COLUMNS: usize = 100;
@@ -26,7 +26,6 @@ impl<'a> Differences<'a> {
 
     /// Compares a saved provenance with the present one.
     pub fn then_and_now() -> Differences<'static> {
-        let lang = Lang::current();
         Differences::new(localized("then", "原先").get(), localized("now", "现在").get())
     }
 

@@ -13,7 +13,7 @@ pub use browser::{Home, MAX_BODY_BYTES, MAX_CONNECTIONS, MAX_HEAD_BYTES, MAX_RUN
 pub use player::MAX_RERUN_NODES;
 pub use player::branch::Branch;
 pub use player::comparison::SweptRun;
-pub use player::path::{ExamReport, goal_line, solution_lines};
+pub use player::path::{ExamReport, goal_line};
 pub use player::search::{Keywords, search};
 pub use player::text::parse_time;
 pub use player::transcript::transcript;
@@ -37,9 +37,7 @@ pub mod page {
 }
 
 pub mod progress {
-    pub use crate::tui::lesson::progress::{
-        Keeper, Mark, Progress, keep, lesson_to_continue, users_path,
-    };
+    pub use crate::tui::lesson::progress::{Progress, lesson_to_continue, users_path};
 }
 
 pub mod walk {

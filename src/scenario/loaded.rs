@@ -150,7 +150,7 @@ mod tests {
     use crate::write;
     use engine::base::{Lang, SimTime};
     use engine::world::World;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     #[test]
     fn a_title_is_one_text_or_one_per_language() {

@@ -8,7 +8,7 @@ use super::{Lab, unwrapped};
 use crate::support::program::output;
 #[cfg(has_preload)]
 use crate::verify::virtual_time::server_of;
-use sampling::sweep;
+use testkit::sweep;
 
 #[derive(Deserialize)]
 struct Catalogue {

@@ -4,7 +4,7 @@ use engine::base::Rng;
 
 use super::{APP, CLUSTER, Lab, ROWS, SENTINELS, json, unwrapped};
 use crate::support::program::output;
-use sampling::sweep;
+use testkit::sweep;
 
 /// A deployment, its fault, and a sweep whose second value does harm.
 const HARMFUL: [(&str, &str, &str); 4] = [

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{Lab, json, number};
 use crate::support::no_mistakes;
 use crate::support::program::{optimised, output};
-use sampling::sweep;
+use testkit::sweep;
 
 const HOSTS: [&str; 4] = ["a", "b", "c", "d"];
 

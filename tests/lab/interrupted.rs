@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::{Lab, QUICK};
 use crate::support::broken::setting;
 use crate::support::program::PROGRAM;
-use sampling::sweep;
+use testkit::sweep;
 
 const TRIALS: &str = "60";
 

@@ -7,7 +7,7 @@ use super::{Lab, json, number};
 use crate::support::no_mistakes;
 use crate::support::program::{output, program};
 use crate::support::random::Case;
-use sampling::sweep;
+use testkit::sweep;
 
 /// The rows of a scorecard that are no harms.
 const FIGURES: [&str; 6] = [

@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use slotscope::scenario;
 
 use super::offered::EXACT;
-use sampling::sweep;
+use testkit::sweep;
 
 /// Scenarios that together cover most of the model, some of them with other settings. The last is a
 /// large cluster.

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::{Lab, json};
 use crate::support::program::{Output, optimised, output};
-use sampling::sweep;
+use testkit::sweep;
 
 /// The scenarios from which the truth about a change comes.
 const SCENARIOS: u64 = 100;

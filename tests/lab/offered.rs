@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use slotscope::scenario;
 
 use crate::support::program::{output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 pub(super) const EXACT: &str = "tests/fixtures/exact";
 

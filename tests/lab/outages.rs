@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{CLUSTER, Lab, NO_PAUSES, json, number};
 use crate::support::program::{Output, in_inputs};
-use sampling::sweep;
+use testkit::sweep;
 
 /// Runs a command among the scenarios in `tests/fixtures/inputs/outage`.
 fn slotscope(command: &str) -> Output {

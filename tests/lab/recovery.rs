@@ -3,7 +3,7 @@
 
 use super::{CLUSTER, KILL, Lab, NO_PAUSES, ROWS, json, unwrapped};
 use crate::support::program::{output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 /// A failover that takes longer than the ten seconds that a run lasts after its last step.
 const SLOW_FAILOVER: &str = r#"

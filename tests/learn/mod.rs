@@ -1,7 +1,9 @@
-//! What learners see: the terminal and the lessons. The tests of the browser page are in `page`.
+//! What learners see of the whole program. The tests of the browser page are in `page`.
 
+mod exported_page;
 pub(crate) mod lessons;
 mod play;
-mod saving;
+mod stage;
 mod sweep;
-pub(crate) mod tui;
+#[cfg_attr(not(target_os = "linux"), path = "../support/needs_linux.rs")]
+mod terminal;

@@ -6,7 +6,7 @@ use engine::base::Dur;
 use serde_json::Value;
 
 use crate::support::program::{output, program, slotscope};
-use sampling::sweep;
+use testkit::sweep;
 
 /// A scenario with its options, a setting, and two of its values.
 const SWEEPS: [(&str, &str, [&str; 2]); 12] = [

@@ -206,7 +206,7 @@ fn write_site(
     seed: u64,
     report: &mut Report,
 ) -> Result<(), Error> {
-    let mut session = Lang::En.scope(|| Session::new(scenario.clone(), Some(seed)));
+    let mut session = Session::new(scenario.clone(), Some(seed));
     let files = page::site(&mut session)?.ok_or_else(missing_engine_error)?;
     for (name, text) in &files {
         replace_file(&dir.join(name), text.as_bytes())?;

@@ -81,7 +81,7 @@ fn home(source: Source, sweep: Option<SweptPair>, seed: Option<u64>) -> Result<H
     Ok(Home {
         source,
         sweep: sweep.as_ref().map(SweptPair::sources),
-        page: page::served(&mut Lang::En.scope(|| Session::new(scenario, seed)))?,
+        page: page::served(&mut Session::new(scenario, seed))?,
     })
 }
 

@@ -193,7 +193,7 @@ mod tests {
 
     use super::*;
     use crate::params::{DIRECTIVES, SavePoint, Source};
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     fn errors(text: &str) -> Vec<String> {
         parse_conf("redis.conf", text).unwrap_err().iter().map(|e| e.to_string()).collect()
@@ -384,7 +384,7 @@ redis.conf:9:15: argument(s) must be one of the following: everysec, always, no
                           oom-score-adj-values 1 2 3\n";
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(500)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(500)))]
 
         #[test]
         fn mutated_files_are_read_or_refused(changes in fuzz::changes()) {

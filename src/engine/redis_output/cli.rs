@@ -57,7 +57,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     fn any_value() -> impl Strategy<Value = Value> {
         let leaf = prop_oneof![
@@ -86,7 +86,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(300)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(300)))]
 
         #[test]
         fn printed_replies_come_back(value in any_value()) {

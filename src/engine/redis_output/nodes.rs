@@ -462,7 +462,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     const A: &str = "f18cb48f07e47f7e84157e6cfb34f2f2d713c63f";
     const B: &str = "0849bffd06e35fced866d139d23458693d33dccf";
@@ -549,7 +549,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(500)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(500)))]
 
         #[test]
         fn mutated_texts_are_read_or_refused(changes in fuzz::changes()) {

@@ -9,8 +9,8 @@ use super::delimited::{Delimiter, count_delimited};
 use super::source::KeyList;
 use super::*;
 use crate::tags::CountedTag;
-use sampling::fuzz;
 use slot::{Load, Tally, key_slot};
+use testkit::fuzz;
 
 const TWO: Reading = Reading::Counts(NonZeroUsize::new(2).unwrap());
 

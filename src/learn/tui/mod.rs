@@ -17,6 +17,8 @@ pub(crate) mod run;
 pub mod session;
 pub(crate) mod stage;
 pub(crate) mod terminal;
+#[cfg(test)]
+mod tests;
 pub mod theme;
 pub mod view;
 

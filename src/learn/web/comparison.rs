@@ -27,8 +27,6 @@ impl PairedPlayer for Session {
     fn parts_mut(&mut self) -> (&mut Pairing<Session>, &mut Branches, &mut Coach) {
         (&mut self.pairing, &mut self.branches, &mut self.coach)
     }
-
-    fn hand_over_to(&mut self, next: &mut Session) {}
 }
 
 impl Session {

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{Session, lesson};
 use crate::player::branch::Branch;
 use crate::player::{ink::Ink, outline::Outline, path, stage::Span};
+use engine::base::Lang;
 use engine::trace::MODEL;
 use scenario::{MainFigure, steps};
 
@@ -15,7 +16,7 @@ impl Session {
         let mut info = json!({
             "name": library::inside(&self.scenario.source.shown),
             "title": self.scenario.localized_title(),
-            "lang": self.lang.name(),
+            "lang": Lang::current().name(),
             "seed": self.seed,
             "changes": self.changes(),
             "figures": MainFigure::ALL.map(|figure| (figure, figure.name().get())),

@@ -40,14 +40,13 @@ use crate::player::comparison::Pairing;
 use crate::player::connection::PromptConnection;
 use crate::player::outline::Outline;
 use crate::player::path::{self, LessonPath};
-use engine::base::{Dur, Error, Lang, SimTime};
+use engine::base::{Dur, Error, SimTime};
 use engine::world::plan::Plan;
 use scenario::{Scenario, Source};
 
 /// One open run in the page, with its branches.
 pub struct Session {
     scenario: Scenario,
-    lang: Lang,
     seed: u64,
     /// The scenario's plan or, in a lesson, the plan of `run`.
     plan: Arc<Plan>,
@@ -91,7 +90,6 @@ impl Session {
             outline: Outline::of(&scenario),
             pairing: Pairing::default(),
             scenario,
-            lang: Lang::current(),
             seed,
             plan,
             path: None,
@@ -102,15 +100,6 @@ impl Session {
             consultation: None,
             connection: PromptConnection::default(),
         }
-    }
-
-    /// Handles a request from the page.
-    ///
-    /// # Errors
-    /// Returns a user-facing error message.
-    pub fn ask(&mut self, request: &Value) -> Reply {
-        self.lang = request["lang"].as_str().and_then(Lang::of).unwrap_or(self.lang);
-        self.lang.scope(|| self.handle(request))
     }
 
     fn branch(&self) -> &Branch {

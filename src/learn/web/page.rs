@@ -121,7 +121,8 @@ fn first_frame_script(session: &mut Session) -> Result<String, Error> {
     work_until(session, "formed", EVENTS_PER_FORMING_STEP)?;
     let mut all = Vec::new();
     for lang in Lang::ALL {
-        let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
+        let _language = lang.enter();
+        let mut info = session.ask(&json!({"do": "info"}))?;
         info["model"] = Value::Null;
         let frame = session.ask(&json!({"do": "see", "t": 0}))?;
         let set = &session.scenario.source.settings;

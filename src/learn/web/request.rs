@@ -17,7 +17,11 @@ const SEARCH_STEP: Dur = Dur::secs(5);
 const BLIND_STEP: Dur = Dur::secs(1);
 
 impl Session {
-    pub(super) fn handle(&mut self, request: &Value) -> Result<Value, Error> {
+    /// Handles a request from the page.
+    ///
+    /// # Errors
+    /// Returns a user-facing error message.
+    pub fn ask(&mut self, request: &Value) -> Result<Value, Error> {
         let line = request["line"].as_str().unwrap_or_default();
         let t = self.branch().absolute(request["t"].as_i64().unwrap_or(0));
         let options = self.view_options(request)?;

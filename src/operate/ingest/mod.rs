@@ -295,7 +295,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     /// Returns logs of a cluster node, a master and a sentinel.
     fn logs() -> [String; 3] {

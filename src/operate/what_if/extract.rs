@@ -116,7 +116,7 @@ mod tests {
     use super::super::loss::{Class, judge};
     use super::super::shards::tests::layouts;
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     #[test]
     fn drops_masters_that_do_not_affect_the_majority() {

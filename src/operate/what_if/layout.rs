@@ -138,7 +138,7 @@ pub(super) mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     /// Returns CLUSTER NODES output for a cluster with one replica per master. Each node has its
     /// own IP address.

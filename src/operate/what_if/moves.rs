@@ -371,7 +371,7 @@ mod tests {
     use super::super::loss::{Class, judge};
     use super::super::shards::tests::layouts;
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     fn fatal(layout: &Layout) -> usize {
         cost(layout).fatal

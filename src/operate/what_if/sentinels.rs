@@ -297,7 +297,7 @@ pub(super) mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     fn record(pairs: &[(&str, &str)]) -> String {
         pairs.iter().map(|(k, v)| format!("{k}\n{v}\n")).collect()

@@ -295,7 +295,7 @@ pub(super) mod tests {
     use super::super::instance::Instance;
     use super::super::loss::recovered;
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     /// Generates small clusters spread over hosts and racks, with up to three replicas per master.
     /// Some masters have no slots, and some replicas cannot be promoted.

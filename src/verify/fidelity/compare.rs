@@ -641,7 +641,7 @@ mod tests {
     #[ignore = "slow: .ci/run long"]
     fn two_halves_of_a_recording_agree() {
         let recordings = ["S1_nt2000.json", "S2_nt2000.json", "S5_nt2000.json"];
-        for name in sampling::sweep::every(3, recordings) {
+        for name in testkit::sweep::every(3, recordings) {
             let n = accepted(name, 12, quick(), |n| n / 2);
             assert!(n >= 10, "{name}: {n} of 12");
         }

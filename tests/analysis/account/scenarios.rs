@@ -7,7 +7,7 @@ use engine::base::Rng;
 use slotscope::scenario::{self, Scenario};
 
 use crate::support::random::{Case, Step};
-use sampling::sweep;
+use testkit::sweep;
 
 const RANDOM_CASES: u64 = 300;
 const APPS: [&str; 5] = [

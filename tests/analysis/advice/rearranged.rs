@@ -20,7 +20,7 @@ use super::truth::Truth;
 use crate::support::broken::setting;
 use crate::support::program::{output, program, single_spaced};
 use engine::base::Address;
-use sampling::sweep;
+use testkit::sweep;
 
 const KEYS: usize = 30;
 /// How many servers, and how many sentinels, an operator can add.

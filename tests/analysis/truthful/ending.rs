@@ -18,7 +18,7 @@ use super::{RANDOM_CASES, Subject, slotscope};
 use crate::analysis::advice::truth::Truth;
 use crate::support::no_mistakes;
 use crate::support::program::{optimised, output};
-use sampling::sweep;
+use testkit::sweep;
 
 const MAX_LINES: usize = 30;
 const MAX_COLUMNS: usize = 80;

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::{RANDOM_CASES, Subject, slotscope};
 use crate::analysis::advice::truth::Truth;
 use crate::support::no_mistakes;
-use sampling::sweep;
+use testkit::sweep;
 
 /// A write that a node has acknowledged.
 struct Ack {

@@ -29,7 +29,7 @@ use crate::support::program::{optimised, output};
 use crate::support::random::Case;
 use claims::Run;
 use outages::OutageJudge;
-use sampling::sweep;
+use testkit::sweep;
 
 const RANDOM_CASES: u64 = 300;
 /// The words with which `ingest` points at lost data.

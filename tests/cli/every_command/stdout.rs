@@ -12,7 +12,7 @@ use support::printable;
 
 use super::{SMALL, THREE, scenario as file};
 use crate::support::program::program;
-use sampling::sweep;
+use testkit::sweep;
 
 /// Placeholder for the path of a small scenario.
 const PLAN: &str = "PLAN";

@@ -1,7 +1,7 @@
 //! Addresses, host names, ports and passwords.
 
 use crate::support::program::in_inputs;
-use sampling::sweep;
+use testkit::sweep;
 
 /// Checks that the scenario meets all its expectations.
 #[track_caller]

@@ -11,7 +11,7 @@ use engine::redis_output::{MAX_TEXT_BYTES, MAX_TEXT_LINES};
 
 use crate::support::program::{Output, in_inputs, output, program};
 use crate::support::transcript::transcripts;
-use sampling::sweep;
+use testkit::sweep;
 
 transcripts![
     conf_files,

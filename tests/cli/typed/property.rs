@@ -8,7 +8,7 @@ use engine::base::Rng;
 
 use super::{NODES, WHAT_IF};
 use crate::support::program::{Output, output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 const SEED: u64 = 1;
 

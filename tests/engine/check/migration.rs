@@ -9,7 +9,7 @@ use engine::trace::{Fact, Level};
 use slotscope::scenario::Scenario;
 
 use super::{all, assert_adds_up, parse};
-use sampling::sweep;
+use testkit::sweep;
 
 /// A version, and its command that moves 3000 slots from n1 to n2.
 struct Dialect {

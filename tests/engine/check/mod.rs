@@ -21,7 +21,7 @@ use engine::trace::{Fact, Level};
 use engine::world::World;
 use slotscope::scenario::{self, Scenario};
 
-use sampling::sweep;
+use testkit::sweep;
 
 fn incidents() -> Vec<Scenario> {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/incidents");

@@ -6,7 +6,7 @@ use engine::rerun::{Budget, OneByOne};
 use engine::trace::Level;
 
 use super::{all, parse};
-use sampling::sweep;
+use testkit::sweep;
 
 const LAGS_MS: [u32; 5] = [5, 50, 400, 1500, 3000];
 

@@ -10,7 +10,7 @@ use engine::trace::{Fact, Level};
 use engine::world::World;
 use slotscope::scenario;
 
-use sampling::sweep;
+use testkit::sweep;
 
 /// Returns the time of the client's first acknowledged write to an address other than `old`.
 fn first_write_elsewhere(world: &World, client: &str, old: Addr) -> NodeTime {

@@ -10,7 +10,7 @@ use engine::world::host::Power;
 use rayon::prelude::*;
 use slotscope::scenario::{self, Scenario};
 
-use sampling::sweep;
+use testkit::sweep;
 
 const NODES: u32 = 4;
 /// A paused process puts off a shutdown, so only this node gets SIGTERM, and it is never paused.

@@ -9,7 +9,7 @@ use engine::world::World;
 use slotscope::scenario::{self, Scenario};
 use verify::Hunt;
 
-use sampling::sweep;
+use testkit::sweep;
 
 /// Returns every scenario that describes a single run.
 fn scenarios() -> Vec<Scenario> {

@@ -20,7 +20,7 @@ use rayon::prelude::*;
 use slotscope::scenario::{self, Scenario};
 
 use crate::support::program::{output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 /// Moments at which runs are compared, in milliseconds. Most scenarios have had their first fault
 /// by the last one, and `.ci/run determinism` compares whole runs.

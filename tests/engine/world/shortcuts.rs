@@ -15,7 +15,7 @@ use verify::Hunt;
 use super::levels::assert_same_data;
 use super::settled::parse_cluster;
 use super::{files, load};
-use sampling::sweep;
+use testkit::sweep;
 
 /// The scenarios that random faults are added to.
 const BASES: [&str; 2] = ["two-replicas", "chapter-sentinel"];

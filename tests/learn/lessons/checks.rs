@@ -5,9 +5,9 @@ use std::process::{Command, Stdio};
 
 use rayon::prelude::*;
 
-use super::{SMALL, changed};
 use crate::support::program::{Output, output, program};
-use sampling::sweep;
+use testkit::lesson::{SMALL, changed};
+use testkit::sweep;
 
 fn lessons(args: &[&str]) -> Output {
     output(program(["--lang", "en", "lessons"]).args(args))

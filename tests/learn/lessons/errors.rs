@@ -4,7 +4,8 @@ use std::path::Path;
 
 use scenario::{MainFigure, SPEEDS, Scenario};
 
-use super::{SMALL, changed, lesson_of};
+use super::lesson_of;
+use testkit::lesson::{SMALL, changed};
 
 /// An edit of a valid lesson, and a part of the error that it must cause.
 struct Mistake {

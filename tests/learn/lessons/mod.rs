@@ -13,22 +13,10 @@ use slotscope::slot::{SLOTS, crc16, key_slot};
 
 use crate::support::program::{output, program};
 use crate::support::transcript::transcripts;
-use sampling::sweep;
 use scenario::{Answer, Lesson, Scenario, Truth};
+use testkit::sweep;
 
 transcripts![learn, list, replay];
-
-pub const SMALL: &str = include_str!("small.toml");
-
-/// Returns [`SMALL`] with the first occurrence of each text replaced.
-pub fn changed(changes: &[(&str, &str)]) -> String {
-    let mut text = SMALL.to_string();
-    for (old, new) in changes {
-        assert!(text.contains(old), "no {old:?} in small.toml");
-        text = text.replacen(old, new, 1);
-    }
-    text
-}
 
 /// A lesson and the answers that its run gives.
 pub struct AnsweredLesson {

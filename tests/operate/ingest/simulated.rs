@@ -10,7 +10,7 @@ use flate2::{Compression, write::GzEncoder};
 use serde_json::Value;
 
 use crate::support::program::{Output, output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 fn in_folder(folder: &Path, args: &[&str]) -> Output {
     output(program(args).current_dir(folder))

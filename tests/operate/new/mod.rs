@@ -19,7 +19,7 @@ use slotscope::scenario::{self, Scenario};
 
 use crate::support::program::{Output, output, program};
 use crate::support::transcript::transcripts;
-use sampling::sweep;
+use testkit::sweep;
 
 transcripts![
     incomplete,

@@ -14,7 +14,7 @@ use crate::support::files::{read, root};
 use crate::support::no_mistakes;
 use crate::support::program::optimised;
 use crate::support::transcript::{is_blessing, located, page::Page, run};
-use sampling::sweep;
+use testkit::sweep;
 
 /// The pages whose experiments take more than 20 s without optimisation.
 const SLOW_PAGES: [&str; 4] =

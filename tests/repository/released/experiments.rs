@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{copy_to_temp_dir, json, lists, rows, slotscope, versions, versions_with, whole_lines};
 use crate::support::program::{output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 /// Whether `new` contains everything in `old`. It may have more fields.
 fn has_all(new: &Value, old: &Value) -> bool {

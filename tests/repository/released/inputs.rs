@@ -11,7 +11,7 @@ use slotscope::scenario;
 use super::lists::{self, files, released_names};
 use super::{versions, versions_with};
 use crate::support::program::{output, program};
-use sampling::sweep;
+use testkit::sweep;
 
 /// Returns the version and the main settings of each node in a scenario.
 fn deployment(file: &Path) -> Vec<String> {

@@ -7,7 +7,7 @@ use super::fields::{self, Fields};
 use super::lists::{fields_of, files, missing, read};
 use super::{latest_version, versions};
 use crate::repository::generators;
-use sampling::sweep;
+use testkit::sweep;
 
 /// Compares the lists of all versions with the current names.
 fn assert_released(list: &str, now: &BTreeSet<String>) {

@@ -7,7 +7,7 @@ use slotscope::scenario;
 
 use super::folder::Workdir;
 use super::root;
-use sampling::sweep;
+use testkit::sweep;
 
 #[test]
 #[ignore = "slow: .ci/run slow"]

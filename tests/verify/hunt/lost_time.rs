@@ -6,7 +6,7 @@ use engine::check::InvariantStatus;
 use engine::trace::Level;
 use slotscope::scenario;
 
-use sampling::sweep;
+use testkit::sweep;
 
 const ONE_REPLICA: &str = r#"
 cluster.form = "nodes.conf"

@@ -22,7 +22,7 @@ use verify::{Hunt, shrink};
 
 use crate::support::program::{interrupt, output, program, slotscope};
 use crate::support::transcript::transcripts;
-use sampling::sweep;
+use testkit::sweep;
 
 transcripts![
     continued,

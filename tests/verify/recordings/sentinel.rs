@@ -8,7 +8,7 @@ use std::sync::Arc;
 use slotscope::scenario;
 use verify::{Recorder, Setup};
 
-use sampling::sweep;
+use testkit::sweep;
 
 /// The seeds to try for each recorded trial. Some orders of events are rare, but the rarest appears
 /// early in this range.

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::story::Story;
 use super::{Folder, Server, server_of};
-use sampling::sweep;
+use testkit::sweep;
 
 /// The client's own part: a timeout, the pause between two requests for the slot map, and the
 /// cron that releases paused writes.

@@ -5,8 +5,8 @@ use engine::base::{Dur, SimTime};
 use engine::trace::phase::Phase;
 use engine::trace::{DenyReason, Level};
 use engine::world::World;
-use sampling::sweep;
 use scenario::Scenario;
+use testkit::sweep;
 
 const CLUSTER: &str = "cluster = { form = 'settled', config.cluster-node-timeout = 1000 }\n";
 const SENTINELS: &str = "replication.replicas = 2\nsentinel.down-after-milliseconds = 1000\n";

@@ -476,7 +476,7 @@ mod tests {
 
     use super::*;
     use crate::params::parse_sentinel_conf;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     const CHAPTER: &str = "port 26379\n\
                            dir /tmp\n\

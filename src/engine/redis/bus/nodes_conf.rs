@@ -371,7 +371,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     /// The nodes.conf of a master that is migrating a slot to a node it has not yet reached.
     const FILE: &str = "\

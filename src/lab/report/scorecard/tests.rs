@@ -6,7 +6,7 @@ use crate::bounds::Value;
 use crate::measure::Metrics;
 use crate::stats::{Summary, sorted};
 use engine::base::Rng;
-use sampling::sweep;
+use testkit::sweep;
 
 /// The default of `--trials`.
 const TRIALS: usize = 100;

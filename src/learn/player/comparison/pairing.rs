@@ -54,7 +54,7 @@ pub(crate) trait PairedPlayer: Sized {
     fn parts_mut(&mut self) -> (&mut Pairing<Self>, &mut Branches, &mut Coach);
 
     /// Passes on what belongs to the screen, because `next` is about to take this player's place.
-    fn hand_over_to(&mut self, next: &mut Self);
+    fn hand_over_to(&mut self, _next: &mut Self) {}
 
     /// Makes the user's own run the first of two.
     fn pair_with(&mut self, second: Self, subject: Subject) {

@@ -11,9 +11,9 @@ use engine::base::Dur;
 use engine::check::Book;
 use engine::world::World;
 use engine::world::plan::{Plan, Step};
-use sampling::sweep;
 use scenario::checks::check_faults;
 use scenario::{Assignment, Request, Scenario, all_met, formed_at, replay};
+use testkit::sweep;
 
 fn load(lesson: usize) -> Scenario {
     Scenario::load(Path::new(&lesson.to_string())).expect("a built-in lesson")

@@ -14,7 +14,7 @@ use engine::service::{Cause, Reason, Refusal, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::view::Opinion;
-use sampling::sweep;
+use testkit::sweep;
 
 pub(super) const CLUSTER_SANDBOX: &str = "cluster/sandbox";
 pub(super) const SENTINEL_SANDBOX: &str = "sentinel/sandbox";

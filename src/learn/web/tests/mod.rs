@@ -229,9 +229,8 @@ fn explains_what_is_wrong_with_a_scenario() {
         "is not KEY=VALUE",
     );
     let set = json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout=2000"]});
-    let mut session = Lang::Zh
-        .scope(|| Session::open(source(&set).expect("a setting"), Some(3)))
-        .expect("a scenario");
+    let _language = Lang::Zh.enter();
+    let mut session = Session::open(source(&set).expect("a setting"), Some(3)).expect("a scenario");
     let info = ask(&mut session, json!({"do": "info"}));
     assert_eq!(info["seed"], 3);
     assert_eq!(session.plan.nodes[0].conf.cluster_node_timeout, 2000);
@@ -306,7 +305,7 @@ fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
 #[ignore = "slow: .ci/run long"]
 fn lists_every_scenario_in_both_languages() {
     let en = library();
-    let zh = Lang::Zh.scope(|| library());
+    let zh = Lang::Zh.scope(library);
     let all = en.as_array().expect("a list");
     assert!(
         all.len() > 60

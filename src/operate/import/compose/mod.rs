@@ -309,7 +309,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     const SAMPLE: &str = r#"
 x-base: &base

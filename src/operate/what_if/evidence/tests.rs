@@ -1,7 +1,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use sampling::fuzz;
+use testkit::fuzz;
 
 fn read(text: &str) -> Evidence {
     Evidence::read("t", text).unwrap_or_else(|errors| panic!("{errors:?}\n{text}"))

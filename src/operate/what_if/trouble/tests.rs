@@ -8,7 +8,7 @@ use crate::what_if::evidence::Reading;
 use crate::what_if::sentinels::{Watch, is_sentinel};
 use engine::base::Rng;
 use engine::redis::rules::Version;
-use sampling::sweep;
+use testkit::sweep;
 
 /// The text before and after a remark.
 type Style = (&'static str, &'static str);

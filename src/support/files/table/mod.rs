@@ -245,7 +245,7 @@ mod tests {
 
     use super::*;
     use engine::base::Error;
-    use sampling::fuzz;
+    use testkit::fuzz;
 
     const WANTED: [&[&str]; 3] = [&["node"], &["host"], &["rack"]];
 

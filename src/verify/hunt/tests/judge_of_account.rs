@@ -14,9 +14,9 @@ use engine::resp::Value;
 use engine::service::{Availability, MIN_OUTAGE, RunningAvailability, Service};
 use engine::trace::{HostId, Level};
 use engine::world::{World, plan::Formation};
-use sampling::sweep;
 use scenario::Scenario;
 use slot::{SLOTS, key_slot};
+use testkit::sweep;
 
 const MOMENTS: usize = 30;
 const ROUND_TRIP: Dur = Dur::ms(1);

@@ -12,7 +12,7 @@ use super::replay::{Replay, load};
 use crate::base::Bytes;
 use crate::redis::data::keyspace::{Object, rdb::tests::any_object};
 use crate::redis::{AofImage, Databases, Rdb, StoredData, request::request};
-use sampling::fuzz;
+use testkit::fuzz;
 
 /// Lists every key with its database, value and expiry.
 fn entries(databases: &Databases) -> Vec<(u32, Bytes, Object, Option<u64>)> {

@@ -220,7 +220,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(256)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(256)))]
 
         #[test]
         fn restores_every_recorded_state(ops in prop::collection::vec(op(), 0..200)) {

@@ -400,7 +400,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(256)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(256)))]
 
         #[test]
         fn lists_and_counts_a_slot_while_keys_come_and_go(

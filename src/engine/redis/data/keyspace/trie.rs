@@ -380,7 +380,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(sampling::fuzz::cases(256)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::fuzz::cases(256)))]
 
         #[test]
         fn behaves_like_a_map_and_does_not_change_its_clones(ops in prop::collection::vec(prop_oneof![

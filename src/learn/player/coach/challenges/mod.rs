@@ -272,7 +272,7 @@ mod tests {
     #[test]
     fn a_challenge_is_earned_only_by_its_deed() {
         let mut earned = Vec::new();
-        for &(title, steps) in sampling::sweep::every(5, LOOKALIKES) {
+        for &(title, steps) in testkit::sweep::every(5, LOOKALIKES) {
             for (sandbox, all) in SANDBOXES {
                 let index = all.iter().position(|challenge| challenge.title.en.contains(title));
                 if index.is_some_and(|index| reached_by(sandbox, steps).contains(&index)) {

@@ -1,8 +1,8 @@
 use super::judge::{Coverage, judge};
 use super::{Player, actions_of, parse, pick};
 use engine::base::{Dur, Rng};
-use sampling::sweep;
 use scenario::{Scenario, action_step_text};
+use testkit::sweep;
 
 const LENGTH_MS: u64 = 24_000;
 const CLUSTER: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'

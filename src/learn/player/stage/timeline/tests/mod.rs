@@ -15,8 +15,8 @@ use engine::base::{Dur, Rng, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::{Level, phase::Phase};
 use engine::world::{World, time_travel::Timeline};
-use sampling::sweep;
 use scenario::{Request, Scenario, action_step_text};
+use testkit::sweep;
 
 /// Longer runs are judged up to here.
 const LONGEST_RUN: Dur = Dur::secs(60);
