@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The steps of .ci/run. Each one installs and builds what it needs, so that it can run alone.
 
+source .ci/tests-of.sh
 source .ci/tools.sh
 
 FUZZ_CASES=20000 # random inputs per parser
@@ -43,7 +44,7 @@ step_clippy() {
 step_wasm() {
     local triple=wasm32-unknown-unknown
     standard_library $triple
-    CARGO_TARGET_DIR=$target/systems cargo check --locked -p slotscope --lib --target $triple --no-default-features --features engine
+    CARGO_TARGET_DIR=$target/systems cargo check --locked -p slotscope-learn --target $triple
 }
 
 step_lint() {
@@ -66,6 +67,10 @@ step_features() {
     crates=$(cargo tree --locked -p slotscope -e normal --no-default-features | wc -l)
     [ "$crates" -lt 10 ] || { echo "without features the library needs $crates crates" >&2; return 1; }
     RUSTFLAGS="-D warnings" CARGO_TARGET_DIR="$target/alone" cargo check --locked -p slotscope --lib --no-default-features
+    local feature
+    for feature in engine lab terminal; do
+        CARGO_TARGET_DIR=$target/systems cargo clippy --locked -p slotscope --lib --no-default-features --features $feature -- -D warnings
+    done
     # Uses a git URL as other programs do, unless this is a shallow clone.
     local from="git = \"file://$PWD\""
     [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ] || from="path = \"$PWD\""
@@ -97,20 +102,6 @@ named_tests() {
     cargo test --locked "$@"
 }
 
-# tests_of STEP CARGO_OPTION...: runs the ignored tests whose reason ends with `.ci/run STEP`.
-tests_of() {
-    local step=$1 ignored selected
-    shift
-    local test=(cargo test --locked --no-fail-fast --lib --test main "$@" --)
-    "${test[@]}" --list --ignored >"$scratch/$step.list"
-    mapfile -t ignored < <(sed -n 's/: test$//p' "$scratch/$step.list")
-    # Without --ignored, this only prints their reasons.
-    "${test[@]}" --exact "${ignored[@]}" >"$scratch/$step.list"
-    mapfile -t selected < <(sed -n "s|^test \([^ ]*\) .* ignored, .*: \.ci/run $step\$|\1|p" "$scratch/$step.list")
-    [ ${#selected[@]} -gt 0 ] || { echo "no test names the step $step" >&2; return 1; }
-    "${test[@]}" --ignored --exact "${selected[@]}"
-}
-
 # The README's two commands share one build. A feature that only the tests' crates enable breaks that.
 step_build() {
     cargo test --locked --no-run
@@ -121,12 +112,20 @@ step_build() {
     fi
 }
 
-# The README's command, on a machine without the tools of the other steps.
-step_tests() {
+without_tools() { # without_tools COMMAND...: runs it as on a machine without the tools of the other steps
     mkdir -p "$scratch/basic"
     ln -sf /usr/bin/* "$(rustc --print sysroot)"/bin/* "$scratch/basic"
     rm -f "$scratch"/basic/{chromium,node,python,redis,shellcheck,valkey}*
-    PATH=$scratch/basic cargo test
+    PATH=$scratch/basic "$@"
+}
+
+# The README's command.
+step_tests() {
+    without_tools cargo test
+}
+
+step_rest() {
+    without_tools tests_of rest
 }
 
 step_long() {
@@ -142,6 +141,7 @@ step_exhaustive() {
     install_test_tools
     export SLOTSCOPE_EXHAUSTIVE=1
     cargo test --locked --profile thorough --lib --test main
+    tests_of rest --profile thorough
     tests_of long --profile thorough
     tests_of servers --profile thorough
     tests_of commands --profile thorough

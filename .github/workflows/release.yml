@@ -1,4 +1,4 @@
-# A tag publishes a release and the site. Started by hand on a branch, it does all but publish.
+# A tag publishes a release, the site and the crates. Started by hand on a branch, it does all but publish.
 name: Release
 
 on:
@@ -147,6 +147,24 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
+
+  # Cargo publishes each crate after those that it depends on.
+  publish-crates:
+    if: vars.PUBLISH_CRATES == 'true'
+    needs: publish-files
+    runs-on: ubuntu-latest
+    container: rust:1.100-bookworm
+    timeout-minutes: 150
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - run: cargo publish --locked --workspace
+        env:
+          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
 
   publish-site:
     needs: publish-files

@@ -5,7 +5,8 @@
 //! releases keep. Everything else here is public only for Slotscope's own tools, and may change in
 //! any release.
 //!
-//! It is a crate of its own so that it can be optimised while the tools are not.
+//! It never knows a scenario file, a screen or the wall clock. A simulated server knows only its
+//! host's clock and its messages. Begin with `redis::bus`, and with `world::event`.
 
 #![deny(unsafe_code)]
 #![deny(clippy::disallowed_types, clippy::disallowed_methods)]

@@ -1,12 +1,13 @@
-//! Lists of real keys, and how they spread over slots and masters.
+//! Lists of real keys, how they spread over slots and masters, and the benchmark of hash slots.
 //!
-//! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
-//! `distribution` compares the counts with the masters of a `layout`, using `statistics` and
-//! `resize`, and `hot_slots` does so for CLUSTER SLOT-STATS. `evenness` gives the verdict for both.
+//! It never knows a simulated run. Begin with `read`, which counts the keys of a list in any
+//! format, and with [`Distribution`], which compares the counts with the masters of a `layout`.
+//!
+//! `hot_slots` does the same for CLUSTER SLOT-STATS, and `evenness` gives the verdict for both.
 //! `command` finds the keys of a command, `groups` the commands whose keys cross slots, and
 //! `braces` proposes hash tags for them. `odd` notices keys that may have been garbled, and
-//! `coverage` those that are missing.
-//! `bench` measures the slot functions, and `placement` compares slots with other ways to shard.
+//! `coverage` those that are missing. `bench` measures the slot functions, and `placement`
+//! compares slots with other ways to shard.
 
 #![deny(unsafe_code)]
 // Floats, threads and the wall clock.
@@ -57,18 +58,22 @@ pub use read::slot_stats::MAX_REPLY_BYTES;
 pub use read::{InputError, KeyCounts, KeyFeed, MAX_KEY_BYTES, Reading};
 pub use unit::Unit;
 
+/// Counts a list whose format is detected.
 pub mod format {
     pub use crate::read::format::{ExpectedList, count};
 }
 
+/// Counts the keys of a dump file.
 pub mod rdb {
     pub use crate::read::rdb::count;
 }
 
+/// Counts the keys of commands in RESP.
 pub mod resp {
     pub use crate::read::resp::count;
 }
 
+/// Opens a list of keys.
 pub mod source {
     pub use crate::read::source::{Input, KeyList, is_named_like_table, open};
 }

@@ -1,15 +1,10 @@
-//! Experiments, which run a scenario many times, with different seeds and settings.
+//! Experiments. Repeats a scenario with many seeds and settings, and turns the trials into
+//! statistics, verdicts and charts.
 //!
-//! ```
-//! use slotscope::lab::Lab;
+//! It never knows the stage or a real deployment, and its results never depend on the wall clock or
+//! the number of threads. The bootstrap takes its randomness from a seed too.
 //!
-//! let rows = Lab::new("failover").sweep("cluster-node-timeout", ["2s", "15s"]).trials(3).run()?;
-//! for row in &rows {
-//!     println!("{:?}: {:?} ms", row.setting("cluster-node-timeout"), row.figure("outage_ms"));
-//! }
-//! assert!(rows[0].figure("outage_ms") < rows[3].figure("outage_ms"));
-//! # Ok::<(), slotscope::base::Error>(())
-//! ```
+//! Begin with [`Experiment`].
 
 #![deny(unsafe_code)]
 #![allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
@@ -93,38 +88,47 @@ pub use store::{
 pub use versions::comparison::{KilledCase, VersionRow, VersionTrials};
 pub use versions::{Cause, Figures, RuleEffect};
 
+/// Requests over time, as a band over trials.
 pub mod course {
     pub use crate::report::course::{Course, add_to, plot, repeat};
 }
 
+/// The report as CSV.
 pub mod csv {
     pub use crate::report::csv::write;
 }
 
+/// Whether an experiment meets `--gate`.
 pub mod gate {
     pub use crate::report::gate::objection;
 }
 
+/// The report as a page.
 pub mod html {
     pub use crate::report::html::render;
 }
 
+/// The report as JSON.
 pub mod json {
     pub use crate::report::json::write;
 }
 
+/// Says that the variants gave the same runs.
 pub mod no_effect {
     pub use crate::report::no_effect::sentences;
 }
 
+/// The chart of `lab no-return`.
 pub mod odds {
     pub use crate::report::odds::chart;
 }
 
+/// The chart for a slide.
 pub mod plots {
     pub use crate::report::plots::{is_about_requests, slide};
 }
 
+/// The trials as JSON or CSV, and their summary.
 pub mod rows {
     pub use crate::report::rows::{
         TrialRow, describe_summary, summarise, without_formula, write_csv, write_json,
@@ -132,14 +136,17 @@ pub mod rows {
     };
 }
 
+/// The report as text.
 pub mod terminal {
     pub use crate::report::terminal::{describe, suggested_trial};
 }
 
+/// The trials as a table for analysis.
 pub mod tidy {
     pub use crate::report::tidy::rows;
 }
 
+/// What every report says besides its statistics.
 pub mod verdict {
     pub use crate::report::verdict::{Failures, objection, recovery_warning, trials, warnings};
 }

@@ -1,5 +1,8 @@
 //! Tools for real deployments and real clients. `ingest` reads logs, `what_if` reads replies,
 //! `import` writes a scenario for a deployment, and `serve` opens a simulated one to clients.
+//!
+//! It never knows about the stage or experiments. Unlike the other crates, it sees only the part of
+//! a deployment that its input shows. Begin with `what_if`.
 
 #![deny(unsafe_code)]
 #![allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
@@ -21,9 +24,11 @@ pub use ingest::{
     ALWAYS, Analysis, Blow, Fault, Ingested, Known, Log, LogFile, MAX_EVENTS, MAX_LOG_BYTES,
     MAX_LOG_LINE, MAX_RECORDS, MAX_TURNED_BYTES, ingest, is_log, merge,
 };
+
 pub use serve::{
     MAX_CONNECTIONS, MAX_RECORD, MAX_UNSENT, Options, Server, Speed, Summary, send_with_password,
 };
+
 pub use what_if::advice::FatalCounts;
 pub use what_if::advice::cluster::{ClusterAdvice, find_advice, is_master_down};
 pub use what_if::evidence::{
@@ -44,31 +49,37 @@ pub use what_if::trial::{fault_of, outages_in};
 pub use what_if::weakening::Weakening;
 pub use what_if::{Class, Layout};
 
+/// Compose files.
 pub mod compose {
     pub use crate::import::compose::{
         ComposeFile, MAX_BYTES, MAX_DEPTH, MAX_EXPANDED_BYTES, is_compose, read,
     };
 }
 
+/// Asks a running deployment.
 pub mod live {
     pub use crate::what_if::evidence::live::{LiveTarget, collect, script};
 }
 
+/// The ports of `serve`.
 pub mod ports {
     pub use crate::serve::ports::{find_free, move_to};
 }
 
+/// The simulated redis-server as a process.
 pub mod process {
     pub use crate::serve::process::settings::{ProcessSettings, parse_command_line};
     pub use crate::serve::process::{ARGS_VAR, STDIN_VAR, run_node, version};
 }
 
+/// Advice for a deployment with sentinels.
 pub mod sentinels {
     pub use crate::what_if::advice::sentinels::{
         SentinelAdvice, fatal_after_failover, find_advice, no_advice,
     };
 }
 
+/// A deployment that has already failed.
 pub mod trouble {
     pub use crate::what_if::trouble::{
         Assumptions, Calm, Examiner, FollowUp, MAX_REBUILT, NODE_TIMEOUTS_MS, Objection, Present,
@@ -76,6 +87,7 @@ pub mod trouble {
     };
 }
 
+/// Where the simulated processes meet.
 pub mod universe {
     pub use crate::serve::universe::folder;
 }

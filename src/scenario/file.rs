@@ -20,13 +20,16 @@ pub struct Source {
     /// The directory against which relative paths are resolved.
     pub dir: PathBuf,
     /// What has become of the secrets in `text`. Its files, settings and typed commands follow.
+    #[doc(hidden)]
     pub secrets: Secrets,
     /// The settings that have changed `text` since it was read, with stand-ins for secrets.
+    #[doc(hidden)]
     pub settings: Vec<String>,
 }
 
 impl Source {
     /// Returns a source that keeps its secrets.
+    #[doc(hidden)]
     pub fn new(name: &str, text: String, dir: &Path) -> Source {
         Source {
             name: name.into(),
@@ -39,11 +42,13 @@ impl Source {
     }
 
     /// Like [`source`], with stand-ins.
+    #[doc(hidden)]
     pub fn read(path: &Path, secrets: &Secrets) -> Result<Source, Box<Diagnostics>> {
         Ok(source(path)?.with_stand_ins(secrets))
     }
 
     /// Replaces the secrets, unless that has been done.
+    #[doc(hidden)]
     pub fn with_stand_ins(mut self, secrets: &Secrets) -> Source {
         if !matches!(self.secrets, Secrets::Kept) {
             return self;
@@ -58,6 +63,7 @@ impl Source {
     }
 
     /// Returns whether a text is this scenario, apart from the nodes that the user may have added.
+    #[doc(hidden)]
     pub fn differs_only_in_nodes(&self, text: &str) -> bool {
         let without_nodes = |text: &str| {
             let mut file: toml::Table = text.parse().ok()?;
@@ -68,6 +74,7 @@ impl Source {
     }
 
     /// Returns the source of an edited text, which has no new secrets.
+    #[doc(hidden)]
     pub fn with_text(&self, text: String) -> Source {
         Source {
             name: self.name.clone(),

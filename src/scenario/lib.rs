@@ -1,39 +1,10 @@
-//! Scenario files. Converts TOML to a valid plan, or reports all errors with positions and
-//! suggestions.
+//! Scenario files, and the lines of the console. Converts TOML to a valid plan, or reports all
+//! errors with positions and suggestions.
 //!
-//! [`load`] reads a scenario and its redis.conf files, and [`parse`] reads a text. `read` parses
-//! TOML into the types of `schema`, which declares all keys. `lower` converts these to a plan.
-//! [`write`](fn@write) does the reverse. Start with [`Scenario`], then `schema`.
+//! It never knows the analysis of a run. A lesson names what to show, but draws nothing.
 //!
-//! ```
-//! use slotscope::scenario::{parse, write};
-//! use slotscope::trace::Level;
-//! use std::path::Path;
-//!
-//! let text = r#"
-//! title = "A master dies"
-//! end = "5s"
-//! [cluster]
-//! masters = 3
-//! replicas-per-master = 1
-//! form = "nodes.conf"
-//! config = { cluster-node-timeout = 500 }
-//! [[step]]
-//! at = "1s"
-//! do.kill = "n1"
-//! [[step]]
-//! at = "5s"
-//! expect.failover = { of = "n1", by = "n4" }
-//! "#;
-//! let scenario =
-//!     parse("mine", text, Path::new("")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
-//! assert!(scenario.run(1, Level::Headline).ok());
-//! assert!(write(&scenario).expect("it can be written").contains("[[step]]"));
-//!
-//! let mistakes = parse("mine", &text.replace("masters", "master"), Path::new(""))
-//!     .expect_err("no such key");
-//! assert!(mistakes.to_string().contains("did you mean `masters`"));
-//! ```
+//! Begin with [`Scenario`]. `read` parses TOML into the types of `schema`, which declares all keys.
+//! `lower` converts these to a plan, and `write` does the reverse.
 
 #![deny(unsafe_code)]
 
@@ -74,6 +45,7 @@ use loaded::DEFAULT_MASTER_NAME;
 use write::signed;
 
 pub use built_in::{built_in_lessons, built_in_scenarios};
+
 pub use console::files::list as list_files;
 pub use console::launch::{new_nodes, port_in_path, with_nodes};
 pub use console::pipeline::Pipeline;
@@ -85,6 +57,7 @@ pub use console::{
     Request, VERBS, complete, completions, help as console_help, named as split_node,
     parse as parse_line, parse_among, parse_command, parse_slot, parse_time as parse_console_time,
 };
+
 pub use diagnostics::{Diagnostics, Problem};
 pub use document::Document;
 pub use draft::{
@@ -94,6 +67,7 @@ pub use draft::{
 pub use faults::{FAULT, POOL_NAME, add_clients, with_victim};
 pub use file::{MAX_BYTES, Source, built_in_named, path_in_command, source, source_of_text};
 pub use json_schema::json_schema;
+
 pub use lesson::assignment::Assignment;
 pub use lesson::check::{CheckLine, Checks, verify, verify_completeness};
 pub use lesson::course::{
@@ -111,6 +85,7 @@ pub use lesson::text::{TextPart, code_parts, reading_time};
 pub use lesson::{
     Answer, BUG, DIAL, Exercise, Lesson, Measure, NOTES, Picture, Prediction, Text, with_section,
 };
+
 pub use loaded::{Oracle, Question, Scenario, has_key, has_steps, load, parse};
 pub use lookalikes::is_verbatim;
 pub use lower::{
@@ -131,32 +106,39 @@ pub use vary::{OFF, SUSPECT_AFTER, Setting, run_length, same_places_by_rule, var
 pub use versions::{deployment_summary, version_names};
 pub use write::{action_step_text, command_line, have_same_plan, step_text, write};
 
+/// Whether the console may apply a fault.
 pub mod checks {
     pub use crate::console::checks::{
         CheckedActions, NOT_FORMED, check_faults, not_running, paused,
     };
 }
 
+/// Settings that another setting switches off.
 pub mod dormant {
     pub use crate::vary::dormant::{sentence, switched_off};
 }
 
+/// Changes one key in a scenario's text.
 pub mod edit {
     pub use crate::vary::edit::{KeyEdit, set};
 }
 
+/// Whether a setting changes the plan.
 pub mod effect {
     pub use crate::vary::effect::{Servers, Variant, check, effective, refuse_seed};
 }
 
+/// The panels that stored lessons may name.
 pub mod former_panels {
     pub use crate::lesson::former_panels::named;
 }
 
+/// What a shell would say about a line.
 pub mod shell {
     pub use crate::console::shell::{hint_after_failure, is_blank, is_node_id, nobody_listens};
 }
 
+/// Actions as lines of the console.
 pub mod steps {
     pub use crate::console::steps::{
         are_together, branch_name, change_times, changes, echo, line, localized_short, short,

@@ -73,6 +73,7 @@ impl Scenario {
     /// Returns what the player shows when it opens the scenario: the settings without effect, the
     /// warning, or else the directives without effect. The user did not write a lesson's
     /// directives, so it has no note.
+    #[doc(hidden)]
     pub fn opening_note(&self) -> Option<String> {
         if let Some(dormant) = self.dormant_settings()
             && self.lesson.is_none()

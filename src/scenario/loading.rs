@@ -9,10 +9,12 @@ use engine::base::Error;
 impl Source {
     /// Returns whether the scenario's expectations only retell a built-in story, so that other
     /// settings need not meet them. Those of a defect tell whether a change has fixed it.
+    #[doc(hidden)]
     pub fn is_built_in_story(&self, scenario: &Scenario) -> bool {
         self.is_built_in() && scenario.script.breaks.is_empty()
     }
 
+    #[doc(hidden)]
     pub fn is_built_in(&self) -> bool {
         library::has(&self.dir.to_string_lossy())
     }
@@ -20,6 +22,7 @@ impl Source {
 
 impl Scenario {
     /// Loads a file, or a built-in scenario by its name.
+    #[doc(hidden)]
     pub fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
         let (source, notes) = read_source(path)?;
         let source = source.with_stand_ins(&Secrets::default());
@@ -29,6 +32,7 @@ impl Scenario {
     }
 
     /// Like [`Scenario::load`], with `settings` applied. They do not change the text of `source`.
+    #[doc(hidden)]
     pub fn load_with(
         path: &Path,
         settings: &[vary::Setting],
@@ -42,6 +46,7 @@ impl Scenario {
     }
 
     /// Reads a text as it was pasted, and replaces its secrets.
+    #[doc(hidden)]
     pub fn read_pasted(mut source: Source) -> Result<Scenario, Box<Diagnostics>> {
         let note;
         (source.text, note) = without_paste(source.text);
@@ -51,6 +56,7 @@ impl Scenario {
         Ok(scenario)
     }
 
+    #[doc(hidden)]
     pub fn read(source: &Source, directives: Directives) -> Result<Scenario, Box<Diagnostics>> {
         lower::scenario(source, directives)
     }

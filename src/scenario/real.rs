@@ -62,6 +62,7 @@ pub fn overridden_settings(plan: &Plan, site: Site) -> Option<String> {
 
 impl Scenario {
     /// Returns a note that names the user's settings which real servers do not get.
+    #[doc(hidden)]
     pub fn overrides_note(&self) -> Option<String> {
         let list = overridden_settings(&self.plan, Site::World)?;
         Some(tr!(
@@ -74,6 +75,7 @@ impl Scenario {
     ///
     /// # Errors
     /// Lists the [`obstacles`].
+    #[doc(hidden)]
     pub fn install(&mut self, program: &Arc<Executable>) -> Result<(), Error> {
         let obstacles = obstacles(self, program).join(&tr!("; ", "；"));
         if !obstacles.is_empty() {
@@ -105,6 +107,7 @@ impl Scenario {
     }
 
     /// Replaces a settled start, which only the model has. Returns a note if there was one.
+    #[doc(hidden)]
     pub fn start_from_files(&mut self) -> Option<String> {
         if !self.plan.starts_settled() {
             return None;
@@ -117,6 +120,7 @@ impl Scenario {
     }
 
     /// Returns the scenario with the model in place of any real program, as a file can express it.
+    #[doc(hidden)]
     pub fn on_the_model(&self) -> Scenario {
         let mut scenario = self.clone();
         for node in &mut Arc::make_mut(&mut scenario.plan).nodes {

@@ -1,4 +1,7 @@
-//! What all tools need, and what knows nothing about scenarios: files, reports and threads.
+//! What all tools need: users' files, pasted text, reports for people, and threads.
+//!
+//! It never knows what a scenario is. Begin with `report`, in which every answer is laid out, and
+//! with `files`, through which everything is read and written.
 
 #![deny(unsafe_code)]
 #![deny(clippy::disallowed_types, clippy::disallowed_methods)]
@@ -6,9 +9,11 @@
 mod files;
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 mod gate;
+#[cfg(not(target_family = "wasm"))]
 mod job;
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 mod metrics;
+#[cfg(not(target_family = "wasm"))]
 #[allow(clippy::disallowed_types)] // threads
 mod parallel;
 mod platform;
@@ -25,18 +30,22 @@ pub use files::{
     shell_quote, size, too_large, update_state, write_error,
 };
 pub use gate::{Gate, GateLimit};
+#[cfg(not(target_family = "wasm"))]
 pub use job::Job;
 pub use metrics::{Metrics, round1};
+#[cfg(not(target_family = "wasm"))]
 pub use parallel::{
     STACK_BYTES, par_filter_map, par_map, par_map_until, par_map_while, set_threads, try_par_map,
 };
+#[cfg(not(target_family = "wasm"))]
+pub use platform::check_address;
 pub use platform::files::{
     create_private_dir, is_executable, is_own, open_private, set_mode, symlink, temporary,
     truncate, writers_lock,
 };
 pub use platform::{
-    HOME_VARIABLE, SHORT_READ_DRAINS_SOCKET, UnixOnly, check_address, home_folder, host_name,
-    locales, state_folder, variable,
+    HOME_VARIABLE, SHORT_READ_DRAINS_SOCKET, UnixOnly, home_folder, host_name, locales,
+    state_folder, variable,
 };
 pub use ports::Ports;
 pub use quantiles::{Position, position, quantile, sorted};
@@ -47,6 +56,7 @@ pub use report::{
     notice, percent, reported_by, result_cell, sentence,
 };
 
+/// Removes what a terminal, a chat or a web page has added to a text.
 pub mod paste {
     pub use crate::files::paste::log::Unwrapper;
     pub use crate::files::paste::{
@@ -57,12 +67,15 @@ pub mod paste {
     };
 }
 
+/// Signals and groups of other processes.
+#[cfg(not(target_family = "wasm"))]
 pub mod process {
     pub use crate::platform::process::{
         Signal, detach, is_stopped, signal, signal_group, start_time, use_new_group,
     };
 }
 
+/// CSV and its relatives.
 pub mod table {
     pub use crate::files::table::{
         Header, MAX_CELLS, MAX_ROW_BYTES, Row, Rows, SAMPLE_BYTES, Shape, TableError,

@@ -67,6 +67,7 @@ pub fn analyse(w: &World, failovers: &Failovers) -> Vec<(Failover, Recap)> {
 
 impl Failover {
     /// Returns `None` unless the record is from a cluster.
+    #[doc(hidden)]
     pub fn of(record: &FailoverRecord, recap: &Recap) -> Option<Failover> {
         let details = record.cluster()?;
         Some(Failover {
@@ -87,6 +88,7 @@ impl Failover {
         })
     }
 
+    #[doc(hidden)]
     pub fn chain_links<'a>(&self, w: &'a World) -> Vec<ChainLink<'a>> {
         let events = self.chain.iter().filter_map(|&id| w.trace.get(id));
         let link = |(event, &timeout)| ChainLink { event, why: self.rule_of(w, event, timeout) };

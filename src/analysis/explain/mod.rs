@@ -97,6 +97,7 @@ impl ExplainedPhase {
 
     /// Returns the name that programs read. The first write counts from the moment in which the
     /// replica became a master, so it has the same key with sentinels as in a cluster.
+    #[doc(hidden)]
     pub fn key(&self, by_sentinels: bool) -> &'static str {
         self.name.key(by_sentinels && self.name != Phase::FirstWrite)
     }

@@ -30,6 +30,7 @@ impl Bootstrap {
     ///
     /// If either sample has fewer than 11 values, the interval is too narrow. Use
     /// [`Bootstrap::pooled_band`] instead.
+    #[doc(hidden)]
     pub fn median_difference(
         &self,
         name: &str,
@@ -47,6 +48,7 @@ impl Bootstrap {
     /// to maximum covers it only with probability `1 - 2^(1-n)`, which is one half for two values.
     /// The pooled band instead tells whether such a difference is unusual between samples of these
     /// sizes.
+    #[doc(hidden)]
     pub fn pooled_band(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
         let pooled = sorted(&[a, b].concat());
         let like = |side: &[f64]| Population { values: &pooled, draws: side.len() };

@@ -388,7 +388,7 @@ mod tests {
     #[test]
     #[ignore = "slow: .ci/run slow"]
     fn finds_the_rule_that_makes_valkey_elect_sooner() {
-        let s = load("scenarios/verify/cluster-kill.toml".as_ref()).expect("a scenario");
+        let s = load("../../scenarios/verify/cluster-kill.toml".as_ref()).expect("a scenario");
         let trials = Trials { count: 16, first_seed: 1 };
         let run =
             |version| figures(&s, &Rules::of(version), trials, &|| true).expect("not stopped");
@@ -408,8 +408,8 @@ mod tests {
 
     #[test]
     fn keeps_only_the_first_kills() {
-        let s =
-            load("scenarios/operations/masters-die-together.toml".as_ref()).expect("a scenario");
+        let s = load("../../scenarios/operations/masters-die-together.toml".as_ref())
+            .expect("a scenario");
         let kills = |n| {
             let steps = killing(&s, n)?.plan.steps.clone();
             Some(steps.iter().filter(|step| matches!(step.action, Action::Kill { .. })).count())

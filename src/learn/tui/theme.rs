@@ -27,6 +27,7 @@ pub enum Depth {
 
 impl Depth {
     /// Detects the terminal's colour depth from the values of `NO_COLOR`, `COLORTERM` and `TERM`.
+    #[doc(hidden)]
     pub fn detect(no_color: Option<&str>, colorterm: Option<&str>, term: Option<&str>) -> Depth {
         if no_color.is_some_and(|v| !v.is_empty()) || term == Some("dumb") {
             return Depth::Mono;

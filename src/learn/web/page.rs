@@ -152,7 +152,7 @@ fn with_scripts(more: &str) -> String {
 mod tests {
     use super::*;
 
-    /// `SLOTSCOPE_BLESS=1 cargo test --lib first_picture` updates `src/learn/web/page/first.js`.
+    /// `SLOTSCOPE_BLESS=1 cargo test --lib first_picture` updates `page/first.js`.
     #[test]
     fn the_first_picture_is_up_to_date() {
         let source =
@@ -160,9 +160,9 @@ mod tests {
         let mut session = Session::open(source, None).expect("it opens");
         let text = first_frame_script(&mut session).expect("it forms");
         if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
-            std::fs::write("src/learn/web/page/first.js", &text).expect("written");
+            std::fs::write("web/page/first.js", &text).expect("written");
         }
-        let have = std::fs::read_to_string("src/learn/web/page/first.js").unwrap_or_default();
+        let have = std::fs::read_to_string("web/page/first.js").unwrap_or_default();
         assert_eq!(text, have, "update it with SLOTSCOPE_BLESS=1");
     }
 }

@@ -108,6 +108,7 @@ impl Run {
 
 impl Source {
     /// Returns the text with the settings of its configuration files in their place.
+    #[doc(hidden)]
     pub fn self_contained(&self, directives: Directives) -> Result<String, Error> {
         if named(self)?.is_empty() {
             return Ok(self.text.clone());

@@ -638,7 +638,7 @@ do.start = "n1"
 
 #[test]
 fn replication_follows_an_address_from_gossip_or_not() {
-    let file = Path::new("scenarios/regressions/old-address.toml");
+    let file = Path::new("../../scenarios/regressions/old-address.toml");
     for (value, stays_behind) in [("no", true), ("yes", false)] {
         let setting = format!("gossip.moves-replication={value}").parse().expect("a setting");
         let scenario = crate::Scenario::load_with(file, &[setting], crate::Directives::Known)

@@ -60,6 +60,7 @@ pub fn sentence(key: &str, switch: &str) -> String {
 
 impl Scenario {
     /// Says which of the settings that the user gave have no effect, if any.
+    #[doc(hidden)]
     pub fn dormant_settings(&self) -> Option<String> {
         let mut sentences = Vec::new();
         for Setting { key, .. } in self.settings.iter().filter_map(|text| text.parse().ok()) {

@@ -107,6 +107,7 @@ impl Setting {
 
 impl Source {
     /// Returns the source with `settings` applied to its text.
+    #[doc(hidden)]
     pub fn varied(&self, settings: &[Setting], directives: Directives) -> Result<Source, Error> {
         let mut varied = self.with_text(varied_text(self, settings, directives)?);
         for setting in settings {

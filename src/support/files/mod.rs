@@ -21,9 +21,9 @@ pub use engine::base::{lookalike, wording::too_large};
 pub use inputs::{allow_no_new_inputs, note_input, open_input, protect_inputs};
 pub use lock::lock_within;
 pub use read::Text;
-#[cfg(unix)]
-pub use read::read_limited;
-pub use read::{decode_stream, decode_text, is_dash, load_text, nul_error, read_bytes, read_stdin};
+pub use read::{
+    decode_stream, decode_text, is_dash, load_text, nul_error, read_bytes, read_limited, read_stdin,
+};
 pub use write::Output;
 pub use write::write_error;
 pub use write::{

@@ -2,9 +2,10 @@
 //! which system they run on, except to leave out a module that only exists on one.
 
 pub mod files;
+#[cfg(not(target_family = "wasm"))]
 pub mod process;
 
-use std::{env, fmt, io};
+use std::{env, fmt};
 
 use engine::base::tr;
 
@@ -73,7 +74,8 @@ pub fn host_name() -> String {
 }
 
 /// Checks that a listener could use the address, without accepting a connection.
-pub fn check_address(at: std::net::SocketAddr) -> io::Result<()> {
+#[cfg(not(target_family = "wasm"))]
+pub fn check_address(at: std::net::SocketAddr) -> std::io::Result<()> {
     use rustix::net::{self, AddressFamily, SocketType};
     #[cfg(windows)]
     net::wsa_startup()?;

@@ -319,7 +319,8 @@ mod tests {
 
     #[test]
     fn names_costs_versions_and_log_lines() {
-        let s = load("scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
+        let s =
+            load("../../scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
         let page = markdown(&s, &[wanted("one-win-per-epoch").expect("a check")], &[], 1);
         let page = page.summary + &page.details;
         for text in [
@@ -338,7 +339,7 @@ mod tests {
 
     #[test]
     fn expected_losses_are_part_of_the_defect() {
-        let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref())
+        let s = load("../../scenarios/regressions/replaced-master-returns.toml".as_ref())
             .expect("a scenario");
         let mut defect = Defect::new(&s, &s.script.breaks, &run(&s));
         let lost = defect.lost_writes(s.seed, &same_rules).expect("the defect");
@@ -360,7 +361,7 @@ mod tests {
     #[test]
     #[ignore = "slow: .ci/run slow"]
     fn a_rule_that_only_shifts_the_timing_is_no_cause() {
-        let s = load("tests/fixtures/hunt/timing.toml".as_ref()).expect("a scenario");
+        let s = load("../../tests/fixtures/hunt/timing.toml".as_ref()).expect("a scenario");
         let defect = Defect::new(&s, &s.script.breaks, &run(&s));
         let shown = shown(&defect, RUNS);
         let changes = change("repl.download-apart", "yes");
@@ -374,7 +375,8 @@ mod tests {
 
     #[test]
     fn a_rule_that_prevents_the_defect_with_fresh_seeds_is_its_cause() {
-        let s = load("scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
+        let s =
+            load("../../scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
         let defect = Defect::new(&s, &s.script.breaks, &run(&s));
         let changes = change("election.reset-on-new-master", "following-or-winning");
         let text = defect.cause(&changes, &shown(&defect, 10), 10).markdown(&s);
@@ -383,7 +385,8 @@ mod tests {
 
     #[test]
     fn a_violation_that_only_leads_to_the_cost_is_not_the_defect() {
-        let s = load("scenarios/regressions/coordinated-pause.toml".as_ref()).expect("a scenario");
+        let s = load("../../scenarios/regressions/coordinated-pause.toml".as_ref())
+            .expect("a scenario");
         let outcome = run(&s);
         let defect = Defect::new(&s, &s.script.breaks, &outcome);
         let text = summary(&defect, &s, &[], &[], 0);
@@ -392,7 +395,8 @@ mod tests {
 
     #[test]
     fn a_rule_with_its_other_value_prevents_the_defect() {
-        let s = load("scenarios/regressions/needless-takeover.toml".as_ref()).expect("a scenario");
+        let s = load("../../scenarios/regressions/needless-takeover.toml".as_ref())
+            .expect("a scenario");
         let invariants = [wanted("no-needless-failover").expect("a check")];
         let defect = Defect::new(&s, &invariants, &run(&s));
         let without =

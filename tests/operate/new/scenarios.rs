@@ -5,23 +5,14 @@ use std::fs;
 use std::path::Path;
 
 use super::{assert_rejected, run_in, run_with};
+use crate::support::files::scenario_files;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
 
 /// Returns the paths of all scenarios in the repository, below their folder.
 pub fn all_files() -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    for folder in fs::read_dir(FOLDER).expect("a folder").flatten() {
-        for file in fs::read_dir(folder.path()).expect("a folder").flatten() {
-            found.insert(format!(
-                "{}/{}",
-                folder.file_name().display(),
-                file.file_name().display()
-            ));
-        }
-    }
-    found.retain(|path| path.ends_with(".toml"));
-    found
+    let below = |path: &String| path.trim_start_matches("scenarios/").to_string();
+    scenario_files().iter().map(below).collect()
 }
 
 pub fn text_of(path: &str) -> String {

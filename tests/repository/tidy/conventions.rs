@@ -12,7 +12,8 @@ use crate::support::program::output;
 fn every_module_file_has_a_header() {
     let mut mistakes = Vec::new();
     for path in files_ending("src", ".rs").into_iter().chain(files_ending("tests", ".rs")) {
-        let opens = path.ends_with("/mod.rs") || path == "src/lib.rs" || path == "tests/main.rs";
+        let opens =
+            path.ends_with("/mod.rs") || path.ends_with("/lib.rs") || path == "tests/main.rs";
         if opens && !read(&path).starts_with("//! ") {
             mistakes.push(path);
         }

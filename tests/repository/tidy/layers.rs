@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use proc_macro2::{TokenStream, TokenTree};
 
 use super::{files_ending, no_mistakes, read, root};
+use crate::support::files;
 
 const MAP: &str = "book/src/internals/map.md";
 /// Rust exports a macro at the root of its crate, and some roots import the crate of hash slots.
@@ -218,6 +219,21 @@ fn the_paths_in_the_map_and_the_guide_to_changes_exist() {
         paths.retain(|module| !start.join(format!("{module}.rs")).exists());
     }
     no_mistakes("The book names these files and modules, which don't exist:", &paths);
+}
+
+#[test]
+fn the_crates_have_about_the_sizes_in_the_map() {
+    let mut mistakes = Vec::new();
+    for row in files::table(MAP, "crate") {
+        let name = row[0].trim_matches(['*', '`']);
+        let stated: usize = row[1].replace(',', "").parse().expect("a number of lines");
+        let paths = files_ending(&format!("src/{name}"), ".rs");
+        let lines: usize = paths.iter().map(|path| read(path).lines().count()).sum();
+        if lines.abs_diff(stated) > stated / 5 {
+            mistakes.push(format!("{name} has {lines} lines, not {stated}"));
+        }
+    }
+    no_mistakes(&format!("Update the table of crates in {MAP}:"), &mistakes);
 }
 
 #[test]

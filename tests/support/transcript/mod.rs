@@ -22,8 +22,8 @@ pub use session::can_run;
 macro_rules! transcripts {
     ($($(#[$attribute:meta])* $name:ident),* $(,)?) => {$(
         #[test]
-        $(#[$attribute])*
         #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+        $(#[$attribute])*
         fn $name() {
             $crate::support::transcript::check(file!(), stringify!($name));
         }

@@ -30,6 +30,7 @@ pub fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt, Recap
 
 impl Attempt {
     /// Returns the attempt that has promoted the winner of a failover by sentinels.
+    #[doc(hidden)]
     pub fn winning(record: &FailoverRecord, run: TracedRun<'_>) -> Option<Attempt> {
         let view = AttemptView::all(run, record).find(|view| view.attempt.has_promoted())?;
         Some(view.attempt(&view.recap()))

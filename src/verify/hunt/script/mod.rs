@@ -218,7 +218,7 @@ mod tests {
 
     #[test]
     fn a_command_for_the_leader_waits_for_its_log_line() {
-        let s = scenario::load("scenarios/regressions/reset-keeps-old-master.toml".as_ref())
+        let s = scenario::load("../../scenarios/regressions/reset-keeps-old-master.toml".as_ref())
             .expect("a scenario");
         let text = script(&s, &s.script.breaks, &(21_001..21_007).collect::<Vec<u16>>()).text;
         let (_, after) = text.split_once("logged '[+]promoted-slave' '*'\n").expect("a wait");
@@ -227,7 +227,7 @@ mod tests {
 
     #[test]
     fn keys_that_are_expected_to_be_lost_replace_the_counters() {
-        let mut s = scenario::load("scenarios/regressions/fix-deletes-keys.toml".as_ref())
+        let mut s = scenario::load("../../scenarios/regressions/fix-deletes-keys.toml".as_ref())
             .expect("a scenario");
         let text = script_of(&s);
         assert!(
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn the_scripts_in_the_book_are_up_to_date() {
-        for folder in std::fs::read_dir("book/src/found").expect("the reports") {
+        for folder in std::fs::read_dir("../../book/src/found").expect("the reports") {
             let folder = folder.expect("an entry").path();
             let s = scenario::load(&folder.join("scenario.toml")).expect("a scenario");
             let path = folder.join("reproduce.sh");

@@ -3,6 +3,8 @@
 
 mod truth;
 
+use std::sync::Arc;
+
 use rayon::prelude::*;
 
 use super::history::Histories;
@@ -14,8 +16,9 @@ use analysis::Summary;
 use engine::base::{Dur, Rng, SimTime};
 use engine::service::MIN_OUTAGE;
 use engine::trace::{Level, phase::Phase};
+use engine::world::plan::Step;
 use engine::world::{World, time_travel::Timeline};
-use scenario::{Request, Scenario, action_step_text};
+use scenario::{Request, Scenario};
 use testkit::sweep;
 
 /// Longer runs are judged up to here.
@@ -90,7 +93,8 @@ fn random_scenario(seed: u64) -> String {
 
 fn with_further_faults(text: &str, seed: u64) -> Scenario {
     let rng = &mut Rng::named(seed, "faults");
-    let plan = parse(text).plan;
+    let mut scenario = parse(text);
+    let plan = Arc::clone(&scenario.plan);
     let mut actions = Vec::new();
     for _ in 0..2 + rng.below(5) {
         let node = &plan.nodes[rng.below(plan.nodes.len() as u32) as usize].name;
@@ -101,9 +105,10 @@ fn with_further_faults(text: &str, seed: u64) -> Scenario {
             actions.extend(all.into_iter().map(|action| (at, action)));
         }
     }
-    actions.sort_by_key(|(at, _)| *at);
-    let steps = actions.iter().map(|(at, action)| action_step_text(&plan, *at, action));
-    parse(&(text.to_string() + &String::from_iter(steps)))
+    let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
+    steps.extend(actions.into_iter().map(|(at, action)| Step::new(at, action)));
+    steps.sort_by_key(|step| step.at);
+    scenario
 }
 
 /// Half of the moments are those of main events, because most phases are too short to be hit.
