@@ -15,7 +15,7 @@ use engine::base::{Error, Lang, error, tr};
 use engine::real_server::Executable;
 use engine::redis::rules::Version;
 use lab::rows::{self, TrialRow};
-use lab::{Bootstrap, Samples, samples};
+use lab::{Samples, samples};
 use scenario::Scenario;
 use verify::{
     Comparison, Exceptions, Options, RecorderTrials, Recording, chart_path, compare_recording,
@@ -128,7 +128,7 @@ impl Replay<'_> {
         comparison: Option<&Comparison>,
         program: Option<&Executable>,
     ) -> Result<(), Error> {
-        let summary = rows::summarise(samples, Bootstrap::default());
+        let summary = rows::summarise(samples);
         match (self.format, comparison) {
             (LabFormat::Text, Some(comparison)) => show_comparison(comparison, program),
             (LabFormat::Text, None) => {

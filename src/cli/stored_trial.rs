@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::output;
 use engine::base::{Error, error, text, tr};
 use lab::terminal::suggested_trial;
-use lab::{Grid, MODEL, RESAMPLES, Results, SCENARIO, SERVER, Study, VERSION_OPTION};
+use lab::{Grid, MODEL, Results, SCENARIO, SERVER, Study, VERSION_OPTION};
 use scenario::{Directives, Scenario, Setting, varied_text};
 use support::path_error;
 
@@ -20,7 +20,7 @@ pub(super) fn load(
     let stored = lab::merge(&[dir.into()])?;
     let provenance = &stored.provenance;
     let grid = Grid::new(provenance.identity.clone())?;
-    let results = Results::new(&grid, stored.rows, RESAMPLES);
+    let results = Results::new(&grid, stored.rows);
     let suggested = suggested_trial(&Study::new(&results, provenance, &[]));
     let (point, seed) = suggested.unwrap_or((0, grid.identity.first_seed));
     output::note(tr!(

@@ -63,7 +63,7 @@ pub use releases::{
     in_plan as releases_in_plan, no_verdict, unknown as unknown_releases,
     unknown_among as unknown_releases_among,
 };
-pub use remaining::{Progress, RESAMPLES, share};
+pub use remaining::{Progress, share};
 pub use report::changes::changed_figures;
 pub use report::chart::{
     Axis, Bar, Bars, Chart, DistributionPair, Distributions, Estimate, Guide, HeatMap, Line, Lines,

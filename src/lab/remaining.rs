@@ -17,7 +17,7 @@ use support::grouped;
 const FIRST_CHECK: u64 = 50;
 /// The bootstrap that decides when a median is precise enough. With another rule, stored
 /// experiments would seem unfinished.
-pub const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
+const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
 
 /// Returns the shard's trials that aren't in `rows`, as `(point, number)`.
 pub fn missing(grid: &Grid, rows: &[TrialRow], shard: Shard) -> Vec<(usize, u64)> {

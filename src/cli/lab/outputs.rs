@@ -13,8 +13,8 @@ use lab::course::Course;
 use lab::rows::{self, TrialRow};
 use lab::verdict::{self, Failures};
 use lab::{
-    Grid, Metric, Provenance, RESAMPLES, Results, Study, csv, full_text, gate, html, json,
-    mark_older_trials, no_effect, older_trials_notes, plots, shared_clusters, terminal, tidy,
+    Grid, Metric, Provenance, Results, Study, csv, full_text, gate, html, json, mark_older_trials,
+    no_effect, older_trials_notes, plots, shared_clusters, terminal, tidy,
 };
 use support::Gate;
 
@@ -137,7 +137,7 @@ impl Outputs {
         let Finished { grid, provenance, mut rows, courses, caveat, metrics, mixed_warning } =
             finished;
         let older = mark_older_trials(&mut rows);
-        let mut results = Results::new(grid, rows, RESAMPLES);
+        let mut results = Results::new(grid, rows);
         let notes = |rows: &[TrialRow]| {
             let mut notes = older_trials_notes(rows, older);
             notes.extend(shared_clusters(provenance.formations));

@@ -6,7 +6,6 @@ use super::scorecard::{self, Row};
 use super::study::Study;
 use crate::experiment::Grid;
 use crate::provenance::Provenance;
-use crate::remaining::RESAMPLES;
 use engine::base::tr;
 
 const MAX_LINES: usize = 6;
@@ -18,7 +17,7 @@ pub fn changed_figures(
     provenance: &Provenance,
     trials: [&[TrialRow]; 2],
 ) -> Vec<String> {
-    let results = trials.map(|rows| Results::new(grid, rows.to_vec(), RESAMPLES));
+    let results = trials.map(|rows| Results::new(grid, rows.to_vec()));
     let [then, now] = results.each_ref().map(|results| Study::new(results, provenance, &[]));
     let name = |row: &Row| row.fault.map(|fault| fault.name);
     let mut lines = Vec::new();

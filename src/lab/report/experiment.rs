@@ -11,7 +11,6 @@ use crate::experiment::{Grid, Point, Shard};
 use crate::metric::{self, Metric};
 use crate::remaining::Progress;
 use crate::samples::Samples;
-use crate::stats::Bootstrap;
 use engine::base::{Lang, tr};
 use support::{Detail, Report, Screen, par_filter_map};
 
@@ -30,9 +29,8 @@ pub struct Results<'a> {
 }
 
 impl<'a> Results<'a> {
-    /// Summarises the rows, which may be in any order. The bootstrap is unused, because the
-    /// intervals come from the ranks of the values.
-    pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>, _: Bootstrap) -> Results<'a> {
+    /// Summarises the rows, which may be in any order.
+    pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>) -> Results<'a> {
         grid.in_order(&mut rows);
         let marked = mark_older_trials(&mut rows);
         let notes = Lang::En.scope(|| older_trials_notes(&rows, marked));
@@ -193,8 +191,7 @@ mod tests {
     #[test]
     fn points_are_compared_under_the_same_seeds() {
         let e = grid(&["cluster-node-timeout=1000,2000,5000"]);
-        let b = Bootstrap { seed: 1, resamples: 100 };
-        let r = Results::new(&e, rows(&e), b);
+        let r = Results::new(&e, rows(&e));
         let summary = |point: usize| &r.summary[&e.points[point].label]["won"];
         assert_eq!(
             (summary(0).difference, summary(2).difference.map(|d| d.median)),
@@ -203,32 +200,30 @@ mod tests {
         let t = with_study(&r, &["won"], full_text);
         assert!(t.contains("+2 s") && t.contains("FAILED: 1 of 60 trials"), "{t}");
         assert!(t.lines().all(|l| l.chars().count() <= 80 || l.contains("slotscope play")), "{t}");
-        let reversed = Results::new(&e, rows(&e).into_iter().rev().collect(), b);
+        let reversed = Results::new(&e, rows(&e).into_iter().rev().collect());
         assert_eq!(t, with_study(&reversed, &["won"], full_text));
     }
 
     #[test]
     fn a_stopped_run_shows_its_progress() {
-        let b = Bootstrap { seed: 1, resamples: 50 };
         for (sweeps, progress) in
             [(vec![], "7 of 20 trials"), (vec!["loss=0%,1%"], "7 of 40 trials")]
         {
             let e = grid(&sweeps);
-            let r = Results::new(&e, rows(&e).into_iter().take(7).collect(), b);
+            let r = Results::new(&e, rows(&e).into_iter().take(7).collect());
             let text = with_study(&r, &[], full_text);
             let page = with_study(&r, &[], html::render);
             assert!(text.contains(progress), "{text}");
             assert!(page.contains(progress));
-            assert_eq!(Results::new(&e, rows(&e), b).stopped_at(), None);
+            assert_eq!(Results::new(&e, rows(&e)).stopped_at(), None);
         }
     }
 
     #[test]
     fn results_without_trials_have_a_report() {
-        let b = Bootstrap::default();
         for sweeps in [vec![], vec!["loss=0%,1%"]] {
             let e = grid(&sweeps);
-            let r = Results::new(&e, Vec::new(), b);
+            let r = Results::new(&e, Vec::new());
             assert!(with_study(&r, &[], full_text).contains("0 of "));
             assert!(with_study(&r, &[], html::render).ends_with("</html>\n"));
         }
@@ -237,8 +232,7 @@ mod tests {
     #[test]
     fn two_sweeps_have_a_heat_map() {
         let e = grid(&["cluster-node-timeout=1000,2000", "loss=0%,1%"]);
-        let b = Bootstrap { seed: 1, resamples: 50 };
-        let r = Results::new(&e, rows(&e), b);
+        let r = Results::new(&e, rows(&e));
         let page = with_study(&r, &["won"], html::render);
         assert!(page.contains("cluster-node-timeout") && page.contains("3.01 s"), "{page}");
     }

@@ -16,7 +16,7 @@ use crate::bounds::Value;
 use crate::metric::{self, Metric};
 use crate::remaining::Progress;
 use crate::samples::{Samples, Unit, VariantSamples};
-use crate::stats::{Bootstrap, Summary};
+use crate::stats::{Summary, sorted};
 use engine::base::tr;
 use support::table::write_row;
 use support::{Report, Tone, par_filter_map};
@@ -91,13 +91,13 @@ impl TrialRow {
 pub type SummaryTable = BTreeMap<String, BTreeMap<String, Summary>>;
 
 /// Summarises every metric of every variant.
-pub fn summarise(samples: &Samples, bootstrap: Bootstrap) -> SummaryTable {
+pub fn summarise(samples: &Samples) -> SummaryTable {
     let mut table = SummaryTable::new();
     for (variant, VariantSamples { trials, metrics }) in &samples.variants {
         let metrics = Vec::from_iter(metrics);
         let summaries = par_filter_map(metrics.len(), |i| {
             let (metric, values) = metrics[i];
-            Some((metric.clone(), Summary::of(metric, values, *trials, bootstrap)?))
+            Some((metric.clone(), Summary::of_sorted(&sorted(values), *trials)?))
         });
         table.insert(variant.clone(), summaries.into_iter().collect());
     }
@@ -313,7 +313,7 @@ mod tests {
         for r in rows() {
             samples.push(&r.variant, r.metrics.clone());
         }
-        let table = summarise(&samples, Bootstrap { seed: 1, resamples: 50 });
+        let table = summarise(&samples);
         let mut out = Vec::new();
         write_json(&mut out, rows(), &table).unwrap();
         let json: serde_json::Value = serde_json::from_slice(&out).unwrap();
@@ -341,7 +341,7 @@ mod tests {
                 [("fail_cleared_first_after_restart", Some(10_000.0 + f64::from(i * i)))],
             );
         }
-        let table = summarise(&samples, Bootstrap::default());
+        let table = summarise(&samples);
         let mut report = Report::default();
         describe_summary(&mut report, &samples, &table);
         let text = report.render(Screen::PLAIN);

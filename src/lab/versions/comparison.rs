@@ -6,7 +6,7 @@ use crate::provenance::Provenance;
 use crate::report::conclusion::worse_than_outage;
 use crate::report::{experiment::Results, rows::TrialRow, study::Study};
 use crate::versions::{Cause, Figures, RuleEffect, Upgrade, figures_of_length, killing};
-use crate::{bounds, releases, remaining::RESAMPLES};
+use crate::{bounds, releases};
 use engine::base::{Error, error};
 use engine::check::recovery::RunLength;
 use engine::redis::rules::{Rules, Version};
@@ -137,7 +137,7 @@ impl VersionTrials<'_> {
                 |trial: &TrialRow| TrialRow { variant: point.label.clone(), ..trial.clone() };
             trials.extend(row.figures.trials.iter().map(labelled));
         }
-        let results = Results::new(&grid, trials, RESAMPLES);
+        let results = Results::new(&grid, trials);
         Ok(worse_than_outage(&Study::new(&results, &Provenance::from(grid.identity.clone()), &[])))
     }
 }
