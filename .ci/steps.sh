@@ -317,7 +317,7 @@ step_recipes() {
 # ---- real servers and clients --------------------------------------------------------------------
 
 compare() { # compare SCENARIO RECORDING [TRIALS]: exit code 3 if they differ
-    "$slotscope" lab "scenarios/oracle/$1.toml" --trials "${3:-$TRIALS}" \
+    "$slotscope" verify "scenarios/oracle/$1.toml" --simulated "${3:-$TRIALS}" \
         --compare "tests/fixtures/oracle/$2.json"
 }
 

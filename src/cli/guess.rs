@@ -136,6 +136,20 @@ pub(super) fn why_absent(command: &str, option: &str) -> Option<String> {
             "`slotscope learn 1` 会打开第一课。要清除全部进度，请删除 {}",
             progress::users_path()?.parent()?.display()
         )),
+        ("lab", "--compare" | "--report") => Some(tr!(
+            "to compare with a recording, use `slotscope verify FILE --compare RECORDING`, which \
+             also takes --report. Write --simulated for --trials",
+            "要与录制结果比较，请用 `slotscope verify FILE --compare RECORDING`，它也接受 --report。\
+             --trials 要改写为 --simulated"
+        )),
+        ("slot" | "slotscope", "--bench" | "--kernel") => Some(tr!(
+            "to time slot hashing, use `slotscope bench [FILE]`, which also takes --kernel",
+            "要测试槽计算的速度，请用 `slotscope bench [FILE]`，它也接受 --kernel"
+        )),
+        ("export", "--zoom") => Some(tr!(
+            "leave it out; a taller --size gives the figure more rows",
+            "去掉这个选项；加大 --size 的行数，图就能显示更多行"
+        )),
         _ => None,
     }
 }
@@ -253,7 +267,7 @@ fn check_keys(found: &ArgMatches, line: &[String]) -> Result<(), Vec<Line>> {
         return Err(vec![replaced(line, at, 1, &[&line[at].replace("nodes", "masters")])]);
     }
     let has_keys = ["key", "keys", "groups"].iter().any(|id| !values(found, id).is_empty());
-    if !has_keys && !found.get_flag("bench") {
+    if !has_keys {
         let keys = if stdin().is_terminal() { &["user:1000"][..] } else { &["--keys", "-"] };
         return Err(vec![replaced(line, line.len(), 0, keys)]);
     }

@@ -62,8 +62,6 @@ pub(super) struct PictureArgs {
         "选中这个节点"
     ))]
     node: Option<String>,
-    #[arg(long, hide = true)]
-    zoom: bool,
     #[arg(long = "do", value_name = "LINE", help = tr!(
         "Console command to run at the time given by --at. Can be repeated",
         "在 --at 指定的时刻执行的控制台命令。可重复使用"
@@ -191,16 +189,6 @@ impl PictureArgs {
     }
 
     fn check_limits(&self, scenario: &Scenario) -> Result<(), Error> {
-        if self.zoom {
-            return Err(error!(
-                "--zoom was removed together with the panels",
-                "--zoom 已经和面板一起移除"
-            )
-            .with_help(text!(
-                "leave it out; a taller --size gives the figure more rows",
-                "去掉这个选项；加大 --size 的行数，图就能显示更多行"
-            )));
-        }
         if !(0.001..=100_000.0).contains(&self.speed) {
             return Err(error!(
                 "--speed {}: must be from 0.001 to 100000",

@@ -58,16 +58,6 @@ pub struct LabArgs {
     experiment: experiment::ExperimentArgs,
     #[command(flatten)]
     threads: Threads,
-    #[arg(long, value_name = "RECORDING", help = tr!(
-        "Same as `slotscope verify --compare`",
-        "同 `slotscope verify --compare`"
-    ))]
-    compare: Option<PathBuf>,
-    #[arg(long, value_name = "FILE", requires = "compare", help = tr!(
-        "Same as `slotscope verify --report`",
-        "同 `slotscope verify --report`"
-    ))]
-    report: Option<PathBuf>,
 }
 
 #[derive(clap::Subcommand, Debug)]
@@ -100,8 +90,7 @@ impl LabArgs {
     /// Returns whether there is one argument, and no option that changes or stores the trials.
     fn only_repeats(&self) -> bool {
         let has_same_trials = self.trials == DEFAULT_TRIALS && self.seed == DEFAULT_SEED;
-        let is_alone = self.files.len() == 1 && self.compare.is_none();
-        is_alone && has_same_trials && !self.experiment.designs_experiment()
+        self.files.len() == 1 && has_same_trials && !self.experiment.designs_experiment()
     }
 }
 
@@ -125,12 +114,6 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, Error> {
         source.shown = file.display().to_string();
         sources.push(source);
     }
-    if args.compare.is_some() {
-        return Err(error!(
-            "--compare needs a scenario that repeats a recording, which has an [oracle] table",
-            "--compare 需要一个重现录制的场景，即带有 [oracle] 表的场景"
-        ));
-    }
     experiment::run(args, sources)
 }
 
@@ -150,8 +133,8 @@ fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, Err
     let repeat = Replay {
         trials: args.trials,
         seed: args.seed,
-        recording: args.compare.as_deref(),
-        report: args.report.as_deref(),
+        recording: None,
+        report: None,
         format: args.experiment.outputs.format,
     };
     let mut scenario = scenario.clone();

@@ -80,7 +80,7 @@ pub fn run(args: &BenchArgs) -> ExitCode {
     finish(timed.map(|()| ExitCode::SUCCESS))
 }
 
-pub(super) fn time_keys(
+fn time_keys(
     args: &KeyInput,
     kernels: &[String],
     svg: Option<&Path>,

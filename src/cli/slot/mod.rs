@@ -46,7 +46,7 @@ pub use bench::MAX_TIMED_BYTES;
      使用 --keys 时，分析任意长度的键列表。"
 ))]
 pub struct SlotArgs {
-    #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
+    #[arg(value_name = "KEY", conflicts_with_all = ["keys", "groups"])]
     #[arg(allow_negative_numbers = true, help = tr!(
         "Keys to hash, or a command such as MGET with its arguments",
         "要计算的键，或者 MGET 之类的命令及其参数"
@@ -54,7 +54,7 @@ pub struct SlotArgs {
     key: Vec<OsString>,
     #[command(flatten)]
     input: KeyInput,
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["keys", "bench"])]
+    #[arg(long, value_name = "FILE", conflicts_with = "keys")]
     #[arg(help = tr!(
         "Check that each line of FILE (`-` for standard input) uses one slot. A line has keys or a \
          command",
@@ -96,11 +96,6 @@ pub struct SlotArgs {
         "输出格式。CSV 列出每个键的槽"
     ))]
     format: SlotFormat,
-    // The older spelling of `slotscope bench`.
-    #[arg(long, hide = true)]
-    bench: bool,
-    #[arg(long, hide = true, requires = "bench", value_delimiter = ',')]
-    kernel: Vec<String>,
 }
 
 // The lists of keys and the masters, which `slot` and `bench` read alike.
@@ -192,11 +187,6 @@ pub fn run(args: &SlotArgs) -> ExitCode {
 
 fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
     check_options(args)?;
-    if args.bench {
-        let format = args.format.of_report();
-        bench::time_keys(&args.input, &args.kernel, args.svg.as_deref(), format)?;
-        return Ok(ExitCode::SUCCESS);
-    }
     let layout = args.input.open(args.groups.as_ref(), args.format.of_report())?;
     if let Some(path) = &args.groups {
         return check_groups(path, args.input.raw, &layout, args.format.of_report());
@@ -245,7 +235,7 @@ fn keys_in_arguments(args: &SlotArgs) -> Result<Vec<Vec<u8>>, Error> {
 }
 
 fn check_options(args: &SlotArgs) -> Result<(), Error> {
-    if args.svg.is_some() && args.input.keys.is_empty() && !args.bench {
+    if args.svg.is_some() && args.input.keys.is_empty() {
         return Err(error!("--svg needs --keys FILE", "--svg 需要与 --keys FILE 一起使用"));
     }
     let is_named_like_list = |path: &PathBuf| path.extension().is_some_and(|it| it == "txt");
@@ -258,12 +248,12 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
             "--csv 表示输入是表格。要输出 CSV，请用 --format csv"
         ));
     }
-    let is_report = args.bench || args.groups.is_some() || args.svg.is_some();
+    let is_report = args.groups.is_some() || args.svg.is_some();
     if args.format == SlotFormat::Csv && is_report {
         let help = text!("use --format json", "请使用 --format json");
         return Err(error!(
-            "--groups, --svg and `slotscope bench` do not work with CSV",
-            "--groups、--svg 和 `slotscope bench` 不能与 CSV 一起使用"
+            "--groups and --svg do not work with CSV",
+            "--groups 和 --svg 不能与 CSV 一起使用"
         )
         .with_help(help));
     }

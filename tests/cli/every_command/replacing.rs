@@ -16,7 +16,7 @@ const INPUTS: &str = "
     bench LISTS, bench --keys, bench --nodes, lab budget --server, learn LESSON,
     explain FILE, explain --server, explain --verify, export FILE,
     hunt FILE, hunt --known, hunt --server, hunt --verify, ingest LOGS,
-    lab FILES, lab --compare, lab --server, lab budget FILE, lab merge DIRS,
+    lab FILES, lab --server, lab budget FILE, lab merge DIRS,
     lab no-return FILE, lab versions FILE, lessons NAMES, lessons --replay, new --from,
     play FILE, run FILE, run --server, serve FILE, serve --server,
     slot --groups, slot --keys, slot --nodes, verify FILE, verify --compare, verify --server,
@@ -40,7 +40,6 @@ const DERIVED: &[&str] = &[
     "lab --html | s.toml --trials 1",
     "lab --out | s.toml --trials 1 --resume | out/report.txt out/report.json out/report.html \
      out/trials.csv out/experiment.json out/trials-0-of-1.jsonl",
-    "lab --report | old/S1.toml --trials 2 --compare old/recording.json | out out.kill.svg",
     "verify --report | old/S1.toml --simulated 2 --compare old/recording.json | out out.kill.svg",
     "lab merge --svg | old/shard0 old/shard1",
     "lab merge --html | old/shard0 old/shard1",

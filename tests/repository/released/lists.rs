@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::fields::{self, Fields};
-use super::{copy_to_temp_dir, slotscope};
+use super::{copy_to_temp_dir, removed, slotscope};
 
 /// Reads a list. Returns its first line without `# `, and the names.
 pub fn read(path: &Path) -> (String, Vec<String>) {
@@ -74,6 +74,7 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
 
 fn run_in_copy(version: &Path, command: &str) -> Finished {
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
+    let command = &removed::upgraded(command);
     let words = engine::resp::split_args(command).expect("every quote is closed");
     let words: Vec<String> = words.into_iter().map(text).collect();
     let dir = copy_to_temp_dir(version);

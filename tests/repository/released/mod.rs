@@ -9,6 +9,7 @@ pub mod fields;
 mod inputs;
 pub mod lists;
 mod names;
+mod removed;
 mod runs;
 mod search;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::answers::is_corrected;
 use super::fields::{self, Fields};
 use super::lists::{fields_of, files, missing, read};
-use super::{latest_version, versions};
+use super::{latest_version, removed, versions};
 use crate::repository::generators;
 use testkit::sweep;
 
@@ -123,6 +123,7 @@ fn released_commands_and_options_still_exist() {
     ] {
         assert!(now.contains(some), "{some} was not found");
     }
+    now.extend(removed::names());
     assert_released("options.txt", &now);
 }
 
