@@ -146,6 +146,12 @@ pub(super) fn why_absent(command: &str, option: &str) -> Option<String> {
             "to time slot hashing, use `slotscope bench [FILE]`, which also takes --kernel",
             "要测试槽计算的速度，请用 `slotscope bench [FILE]`，它也接受 --kernel"
         )),
+        ("hunt", "--plant") => Some(tr!(
+            "to see what a rule changes, use `slotscope lab FILE --sweep RULE=A,B`. To test `hunt` \
+             itself, run `cargo test -p slotscope-verify planted` in a clone",
+            "要查看一条规则的影响，请用 `slotscope lab FILE --sweep RULE=A,B`。要测试 `hunt` 本身，\
+             请在源码目录中运行 `cargo test -p slotscope-verify planted`"
+        )),
         ("export", "--zoom") => Some(tr!(
             "leave it out; a taller --size gives the figure more rows",
             "去掉这个选项；加大 --size 的行数，图就能显示更多行"

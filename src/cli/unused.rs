@@ -39,7 +39,6 @@ const UNUSED_WITH: &[(&str, &str, &str)] = &[
     ("explain", "budget no-plan threads", "server"),
     ("scenarios", "save", "schema"),
     ("hunt", ALL, "checks"),
-    ("hunt", "trials", "plant"),
     ("what-if", "hosts node-timeout trials single show gate save version format", "collect"),
     ("what-if", "show", "format json"),
     ("what-if", "show", "quiet"),

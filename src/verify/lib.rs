@@ -28,7 +28,6 @@ pub use hunt::duel::{
     Both, Case, Description, Difference, Duel, Origin, ROUNDS, RUNS, Referee, SeedPlan, Side,
     Which, aimed_cases, count_ways,
 };
-pub use hunt::planted_trials::{HuntResult, PlantedTrial, Planting, short_name};
 pub use hunt::report::ClientImpact;
 pub use hunt::results::{RootCause, SearchResults, Way, Written};
 pub use hunt::search::{Driver, Hit, Search, SearchOptions, prepare_for_saving};

@@ -67,9 +67,8 @@ pub(super) fn run(
     summary.conclude(bases)
 }
 
-pub(super) fn refuse_search_options(args: &HuntArgs) -> Result<(), Error> {
-    let has_witnesses = !args.verify.is_empty() && args.plant.is_none();
-    if args.known.is_none() && !args.orders && args.check.is_empty() && !has_witnesses {
+fn refuse_search_options(args: &HuntArgs) -> Result<(), Error> {
+    if args.known.is_none() && !args.orders && args.check.is_empty() && args.verify.is_empty() {
         return Ok(());
     }
     Err(error!(
@@ -83,7 +82,7 @@ pub(super) fn refuse_search_options(args: &HuntArgs) -> Result<(), Error> {
 }
 
 /// Returns the aimed scenarios, unless the user has chosen the faults.
-pub(super) fn aimed(args: &HuntArgs) -> Result<Vec<Case>, Error> {
+fn aimed(args: &HuntArgs) -> Result<Vec<Case>, Error> {
     if args.faults.is_empty() {
         aimed_cases(&args.overrides.set, args.servers.directives())
     } else {
@@ -91,7 +90,7 @@ pub(super) fn aimed(args: &HuntArgs) -> Result<Vec<Case>, Error> {
     }
 }
 
-pub(super) fn seed_plan(args: &HuntArgs) -> SeedPlan {
+fn seed_plan(args: &HuntArgs) -> SeedPlan {
     let seeds = args.seeds();
     let are_chosen = args.seeds.is_none() && !args.servers.paths.is_empty();
     SeedPlan { first: seeds.first, count: seeds.count(), are_chosen }

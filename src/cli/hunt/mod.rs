@@ -1,12 +1,10 @@
 //! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
 //!
-//! `search` examines one `target`, and `summary` and `reduced` report on it. `duel` compares two,
-//! and `planted` measures what such comparisons notice.
+//! `search` examines one `target`, and `summary` and `reduced` report on it. `duel` compares two.
 
 mod catalogue;
 mod duel;
 mod duel_report;
-mod planted;
 mod reduced;
 mod search;
 mod summary;
@@ -44,7 +42,6 @@ const DEFAULT_SEEDS_FOR_SERVERS: u64 = 20;
 
 #[derive(clap::Args, Debug)]
 #[command(
-    group = clap::ArgGroup::new("findings").args(["report", "plant"]).multiple(true),
     about = tr!(
         "Search for fault sequences that violate an invariant",
         "搜索会违反不变量的故障序列"
@@ -111,10 +108,9 @@ pub struct HuntArgs {
         "为每个缺陷写一个报告目录。已完成的运行也保存在那里，因此同一条命令可以继续被中断的搜索"
     ))]
     report: Option<PathBuf>,
-    #[arg(long, value_name = "PATH", requires = "findings", help = tr!(
-        "Repeat each finding on this real server. With --plant, also measure what `verify` \
-         notices beside it",
-        "在这个真实服务器上重现每个发现。与 --plant 一起使用时，还会测量 `verify` 与它对照能发现什么"
+    #[arg(long, value_name = "PATH", requires = "report", help = tr!(
+        "Repeat each finding on this real server",
+        "在这个真实服务器上重现每个发现"
     ))]
     verify: Vec<PathBuf>,
     #[arg(
@@ -146,19 +142,6 @@ pub struct HuntArgs {
         "比较时，只有第二方更差才以 3 退出"
     ))]
     fail_on_regression: bool,
-    #[arg(
-        long,
-        value_name = "RULE",
-        num_args = 0..=1,
-        value_delimiter = ',',
-        conflicts_with_all = ["versions", "version", "paths", "save", "fail_on_regression"],
-        help = tr!(
-            "Change each of these simulated rules in turn, and report which changes a \
-             comparison notices. --for applies to each [default: all rules]",
-            "依次改动模拟器的这些规则，报告比较能发现哪些改动。--for 对每条规则分别计时 [默认：全部规则]"
-        )
-    )]
-    plant: Option<Vec<String>>,
     #[arg(long, value_name = "N", help = tr!(
         "Number of worker threads. Does not change the result [default: one per core]",
         "工作线程数，不影响结果 [默认：每个核心一个]"
@@ -217,9 +200,6 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     }
     let target = args.target()?;
     super::notes::note_caveat(args.overrides.version);
-    if let Some(rules) = &args.plant {
-        return planted::run(args, rules, &args.bases(&target)?);
-    }
     if let HuntTarget::Comparison(sides) = &target {
         let end = args.end();
         let bases = args.bases(&target)?;

@@ -5,7 +5,7 @@ use super::virtual_time::{judge_recording, real_side};
 use crate::fidelity::agreement::{Agreement, Judged, Judgement};
 use crate::fidelity::request::Request;
 use crate::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
-use crate::hunt::{planted::Mistake, with_data};
+use crate::hunt::{mistake::Mistake, with_data};
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, error, text, tr};
 use engine::real_server::Executable;

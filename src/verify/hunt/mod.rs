@@ -5,7 +5,7 @@
 //! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and
 //! [`engine::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
 //! up, and `store` keeps them in a folder. `upstream` knows the defects that have been reported.
-//! `duel` compares two versions or programs, and `planted` has the mistakes that measure it.
+//! `duel` compares two versions or programs, and a `mistake` changes one rule of a version.
 //! `defect` and `replay` examine a finding, and `report` and `script` write its bug report. Read
 //! first: [`Hunt`], then [`swarm::FAULTS`].
 
@@ -15,9 +15,8 @@ pub(crate) mod duel;
 mod generator;
 mod healing;
 mod known;
+pub(crate) mod mistake;
 mod orders;
-pub(crate) mod planted;
-pub(crate) mod planted_trials;
 pub(crate) mod replay;
 pub(crate) mod report;
 mod report_events;
@@ -272,5 +271,6 @@ pub fn wanted(name: &str) -> Result<&'static Invariant, Error> {
 #[cfg(test)]
 mod tests {
     mod judge_of_account;
+    mod planted;
     mod rest;
 }

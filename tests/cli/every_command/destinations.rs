@@ -73,7 +73,6 @@ fn an_output_that_cannot_be_made_is_refused() {
         "explain s.toml --save",
         "lab s.toml --out",
         "hunt s.toml --report",
-        "hunt s.toml --plant --report",
         "verify s.toml --out",
         "export s.toml --svg a --deploy",
         "export s.toml --svg a --html",

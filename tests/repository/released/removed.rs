@@ -5,6 +5,7 @@ use crate::support::program::{output, program, single_spaced};
 /// Each row has a line of `options.txt`, and what the error must name in its place.
 const REMOVED: &[(&str, &str)] = &[
     ("export --zoom", "--size"),
+    ("hunt --plant VALUE", "cargo test"),
     ("lab --compare VALUE", "slotscope verify"),
     ("lab --report VALUE", "slotscope verify"),
     ("slot --bench", "slotscope bench"),

@@ -3,7 +3,7 @@
 use std::ops::Index;
 use std::sync::Arc;
 
-use crate::hunt::planted::Mistake;
+use crate::hunt::mistake::Mistake;
 use engine::base::Error;
 use engine::real_server::Executable;
 use engine::redis::rules::Version;
