@@ -25,4 +25,6 @@ pub mod service;
 pub mod trace;
 pub mod world;
 
-use slot;
+#[cfg(not(target_family = "wasm"))]
+use either as _;
+extern crate slot;

@@ -82,6 +82,7 @@ impl FromIterator<Value> for Sample {
 
 impl Sample {
     /// Returns the number of values, exact or not.
+    #[allow(clippy::len_without_is_empty)]
     pub fn len(&self) -> usize {
         self.low.len()
     }

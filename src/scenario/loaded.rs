@@ -59,7 +59,7 @@ pub struct Oracle {
 }
 
 impl Scenario {
-    /// Returns the title in the given language, or the original title if there is no translation.
+    /// Returns the title in the current language, or the original title if there is no translation.
     pub fn localized_title(&self) -> &str {
         self.plan.localized_text(&self.title)
     }

@@ -3,7 +3,7 @@
 //! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
 //! `list` on a list, with `summary` and `heat`, `hot` on CLUSTER SLOT-STATS, and `bench` on the
 //! benchmark, with `speed_chart`. `moves` says which slots to move. The work is done in
-//! `crate::keys`.
+//! the crate `keys`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -77,7 +77,7 @@ fn library_entry(path: &str, scenario: &Scenario) -> Value {
     json!({
         "name": name,
         "group": section.or(words::folder_heading(folder)).map_or(folder, |heading| heading.get()),
-        "core": is_core.then(|| scenario::core_legend()),
+        "core": is_core.then(scenario::core_legend),
         "isListed": words::is_listed(folder),
         "title": lesson.map_or(scenario.localized_title(), |lesson| lesson.title.get()),
         "lesson": lesson.map(|lesson| lesson.order),

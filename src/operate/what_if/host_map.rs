@@ -104,7 +104,7 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
     let mut rows = shape.rows(text.as_bytes());
     let mut map = HostMap::default();
     let mut shared = SharedValues::default();
-    while let Some(row) = rows.next().map_err(|e| e.to_string())? {
+    while let Some(row) = rows.next_row().map_err(|e| e.to_string())? {
         if is_comment(&row.text(0)) {
             continue;
         }

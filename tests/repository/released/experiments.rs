@@ -300,7 +300,8 @@ fn keeps_finished_trials_on_real_servers() {
 }
 
 fn assert_compares_with_its_recording(version: &Path) {
-    let command = "verify S1.toml --simulated 12 --compare recording.json --format json --report compared.json";
+    let command = "verify S1.toml --simulated 12 --compare recording.json --format json \
+                   --report compared.json";
     let finished = lists::run(version, command);
     assert!(matches!(finished.code, Some(0 | 3)), "{}", finished.stderr);
     let report: Value = serde_json::from_str(&finished.stdout).expect("JSON");

@@ -72,7 +72,7 @@ fn is_header(header: &Header, rows: Rows<&[u8]>) -> bool {
 fn sample(mut rows: Rows<&[u8]>) -> Vec<Vec<String>> {
     let mut sample = Vec::new();
     while sample.len() < SAMPLED_ROWS
-        && let Ok(Some(row)) = rows.next()
+        && let Ok(Some(row)) = rows.next_row()
     {
         sample.push((0..row.width()).map(|at| row.text(at).trim().into()).collect());
     }

@@ -133,7 +133,7 @@ pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, In
     }
     let mut counter =
         RowCounter { columns, has_header: header.is_some(), counted, odd_rows: OddRows::default() };
-    while let Some(row) = rows.next()? {
+    while let Some(row) = rows.next_row()? {
         counter.add(&row)?;
     }
     let RowCounter { mut counted, odd_rows, columns, .. } = counter;

@@ -7,7 +7,7 @@
 //! to the common one.
 //!
 //! ```
-//! use slotscope_crate::support::files::paste::log::Unwrapper;
+//! use slotscope_support::paste::Unwrapper;
 //!
 //! let mut unwrapper = Unwrapper::default();
 //! let line = unwrapper

@@ -83,6 +83,7 @@ pub struct Row<'a> {
 
 impl<'a> Row<'a> {
     /// Returns the number of cells, excluding trailing empty ones.
+    #[allow(clippy::len_without_is_empty)]
     pub fn len(&self) -> usize {
         let is_filled = |&at: &usize| self.get(at).is_some_and(|cell| !cell.is_empty());
         (0..self.width()).rfind(is_filled).map_or(0, |at| at + 1)
@@ -117,7 +118,7 @@ impl<R: Read> Rows<R> {
     /// # Errors
     /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or
     /// if its quoting is malformed.
-    pub fn next(&mut self) -> Result<Option<Row<'_>>, TableError> {
+    pub fn next_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         loop {
             let start = self.reader.position().byte();
             let is_row = self.reader.read_byte_record(&mut self.record).map_err(io_error)?;
@@ -254,7 +255,7 @@ mod tests {
         let shape = Shape::of(text, &WANTED, |row| row.width() > 1);
         let mut rows = shape.rows(text);
         let mut found = Vec::new();
-        while let Some(row) = rows.next().map_err(|e| e.to_string())? {
+        while let Some(row) = rows.next_row().map_err(|e| e.to_string())? {
             let cells = (0..row.len()).filter_map(|at| row.get(at));
             let cells: Vec<String> = cells.map(|c| c.escape_ascii().to_string()).collect();
             found.push(format!("{} {}", row.line, cells.join("|")));
@@ -319,7 +320,7 @@ mod tests {
             for separator in *b",;\t" {
                 let text = quoted.join(&char::from(separator).to_string());
                 let mut rows = Shape::new(b"", separator).rows(text.as_bytes());
-                let row = rows.next().unwrap().unwrap();
+                let row = rows.next_row().unwrap().unwrap();
                 prop_assert!(row.texts().eq(cells.iter().map(String::as_str)));
             }
         }

@@ -89,7 +89,7 @@ impl Shape {
         for separator in SEPARATORS {
             let mut rows = Shape { separator, padded: false, above: 0, ..self.clone() }.rows(start);
             for _ in 0..MAX_HEADER_ROW {
-                let Ok(Some(row)) = rows.next() else { break };
+                let Ok(Some(row)) = rows.next_row() else { break };
                 let shape = Shape::below(&row, wanted);
                 if accepts(shape.header.as_ref()?, shape.rows(start)) {
                     return Some(shape);
@@ -144,7 +144,7 @@ impl Shape {
         let mut rows = self.rows(start);
         let mut any = false;
         loop {
-            match rows.next() {
+            match rows.next_row() {
                 Ok(None) => return any,
                 Ok(Some(row)) if fits(&row) => any = true,
                 _ => return false,
@@ -176,7 +176,7 @@ fn find_header(start: &[u8], plain: &Shape, wanted: &[&[&str]]) -> Option<Shape>
     let mut one_name_suffices =
         separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
     for _ in 0..MAX_HEADER_ROW {
-        let row = rows.next().ok()??;
+        let row = rows.next_row().ok()??;
         let shape = Shape::below(&row, wanted);
         let has_main_column = shape.header.as_ref()?.columns.first()?.is_some();
         if has_main_column && (shape.named_columns() > 1 || one_name_suffices) {
