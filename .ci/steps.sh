@@ -25,7 +25,7 @@ build_engine() {
 }
 
 build_optimised_tests() {
-    cargo test --locked --profile thorough --lib --test main --no-run
+    cargo test --locked --profile thorough "${all_crates[@]}" --lib --test main --no-run
 }
 
 # ---- the source ----------------------------------------------------------------------------------
@@ -58,7 +58,7 @@ step_workflows() {
 }
 
 step_rustdoc() {
-    RUSTDOCFLAGS="-D warnings" cargo doc --locked --no-deps
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --no-deps "${all_crates[@]}"
 }
 
 # Programs that only need hash slots compile nothing else.
@@ -104,7 +104,7 @@ named_tests() {
 
 # The README's two commands share one build. A feature that only the tests' crates enable breaks that.
 step_build() {
-    cargo test --locked --no-run
+    cargo test --locked --no-run "${all_crates[@]}"
     cargo build --locked 2>&1 | tee "$scratch/build.log"
     if grep -q Compiling "$scratch/build.log"; then
         echo "cargo run and cargo test compile these crates differently" >&2
@@ -125,6 +125,7 @@ step_tests() {
 }
 
 step_rest() {
+    without_tools cargo test --locked --no-fail-fast "${all_crates[@]}" --lib
     without_tools tests_of rest
 }
 
@@ -140,7 +141,7 @@ step_servers() {
 step_exhaustive() {
     install_test_tools
     export SLOTSCOPE_EXHAUSTIVE=1
-    cargo test --locked --profile thorough --lib --test main
+    cargo test --locked --profile thorough "${all_crates[@]}" --lib --test main
     tests_of rest --profile thorough
     tests_of long --profile thorough
     tests_of servers --profile thorough
@@ -174,7 +175,7 @@ step_plans() {
 }
 
 step_fuzz() {
-    SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --profile thorough --lib mutated
+    SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --profile thorough "${all_crates[@]}" --lib mutated
     tests_of fuzz --profile thorough
 }
 
@@ -245,7 +246,7 @@ step_macos() {
     local triple=aarch64-apple-darwin
     standard_library $triple
     # A check of types links nothing, so it can leave out the C libraries, which need Apple's SDK.
-    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --lib --bins --test main --target $triple \
+    CARGO_TARGET_DIR=$target/systems cargo clippy --locked "${all_crates[@]}" --lib --bins --test main --target $triple \
         --config "target.$triple.lua.rustc-link-lib=[]" --config "target.$triple.mimalloc.rustc-link-lib=[]" -- -D warnings
 }
 

@@ -8,7 +8,7 @@ use super::{experiment::Identity, range, report::rows::TrialRow};
 use engine::base::{Error, Localized, error, localized, text};
 use engine::rerun::drills::{NO_FAULT, StandardFault};
 use scenario::{FAULT, Setting, has_steps};
-use support::grouped;
+use support::{Order as _, grouped};
 
 /// The key of the first sweep if an experiment compares scenarios. Its values are their names.
 pub const SCENARIO: &str = "scenario";
@@ -121,7 +121,7 @@ impl Grid {
     /// Sorts rows by point, then by trial.
     pub(crate) fn in_order(&self, rows: &mut [TrialRow]) {
         let numbers = self.numbers();
-        rows.sort_by_key(|r| (numbers.get(r.variant.as_str()).copied(), r.trial));
+        rows.order_by_key(|r| (numbers.get(r.variant.as_str()).copied(), r.trial));
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use library::{inside, paths};
 
 use super::Scenario;
+use support::Order as _;
 
 /// Returns the built-in scenarios in menu order, each with a name that [`library::find`] accepts.
 pub fn built_in_scenarios() -> Vec<(String, Scenario)> {
@@ -17,7 +18,7 @@ pub fn built_in_lessons() -> Vec<(String, Scenario)> {
     for (name, _) in &mut found {
         name.drain(.."lessons/".len());
     }
-    found.sort_by_key(|(_, s)| s.lesson.as_ref().map_or(u32::MAX, |l| l.order));
+    found.order_by_key(|(_, s)| s.lesson.as_ref().map_or(u32::MAX, |l| l.order));
     found
 }
 

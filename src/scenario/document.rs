@@ -5,6 +5,7 @@ use toml::{Table, Value};
 use toml_edit::{DocumentMut, InlineTable, Item, TableLike};
 
 use engine::base::{Dur, Error};
+use support::Order as _;
 
 /// The position of a table that follows all others.
 const END_OF_FILE: isize = isize::MAX;
@@ -158,7 +159,7 @@ fn inline(value: &Value) -> toml_edit::Value {
     match value {
         Value::Table(table) => {
             let mut entries = Vec::from_iter(table);
-            entries.sort_by_key(|(key, _)| FIRST_KEYS.iter().take_while(|it| *it != key).count());
+            entries.order_by_key(|(key, _)| FIRST_KEYS.iter().take_while(|it| *it != key).count());
             let mut written = InlineTable::new();
             for (key, value) in entries {
                 let mut value = inline(value);

@@ -3,7 +3,7 @@
 use super::diagnostics::{MAX_PROBLEMS, Problem, line_of};
 use engine::base::tr;
 use support::paste::{Kind, kind};
-use support::{reported_by, shell_quote};
+use support::{Order as _, reported_by, shell_quote};
 
 /// A kind of file that people mistake for a scenario.
 enum ForeignFile {
@@ -110,7 +110,7 @@ pub(super) fn problems(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
             None => Problem::new(span, reported_by("TOML", &message), None),
         });
     }
-    problems.sort_by_key(|problem| problem.span.start);
+    problems.order_by_key(|problem| problem.span.start);
     problems.dedup_by_key(|problem| line_of(text, problem.span.start));
     problems
 }

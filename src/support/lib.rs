@@ -13,6 +13,7 @@ mod gate;
 mod job;
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 mod metrics;
+mod order;
 #[cfg(not(target_family = "wasm"))]
 #[allow(clippy::disallowed_types)] // threads
 mod parallel;
@@ -33,6 +34,7 @@ pub use gate::{Gate, GateLimit};
 #[cfg(not(target_family = "wasm"))]
 pub use job::Job;
 pub use metrics::{Metrics, round1};
+pub use order::Order;
 #[cfg(not(target_family = "wasm"))]
 pub use parallel::{
     STACK_BYTES, par_filter_map, par_map, par_map_until, par_map_while, set_threads, try_par_map,

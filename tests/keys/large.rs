@@ -26,6 +26,7 @@ fn with_endless_input(args: &[&str], unit: &[u8], most: usize) -> (Output, usize
 
 /// A file without line ends is rejected at the maximum line length, not when memory runs out.
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn rejects_endless_lines_early() {
     for (args, unit, reason) in [
         (&["--keys", "-", "--csv"][..], &b"key"[..], "line 1: a row of more than 16 MiB"),

@@ -107,6 +107,7 @@ fn a_table_with_a_header_needs_no_option() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn keys_with_commas_are_no_table() {
     for list in [
         "a,b\nc,d\ne,f\n",

@@ -64,16 +64,19 @@ fn check_recordings(series: &str) {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_recordings_of_redis_7() {
     check_recordings("redis-7.0");
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_recordings_of_redis_8() {
     check_recordings("redis-8.8");
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_recordings_of_valkey() {
     check_recordings("valkey-9.1");
 }

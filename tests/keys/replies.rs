@@ -63,6 +63,7 @@ fn other_replies_are_not_counted_as_keys() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn keys_that_resemble_replies_are_counted() {
     for (list, keys) in [
         ("1001\n1002\n1003\n1004\n", 4),

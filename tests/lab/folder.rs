@@ -38,6 +38,7 @@ fn an_interrupted_run_reports_its_progress() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_second_process_cannot_write_to_the_folder() {
     let lab = Lab::new(&[QUICK]);
     let mut first = start_endless_experiment(&lab);

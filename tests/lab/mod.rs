@@ -36,12 +36,15 @@ transcripts![
     availability,
     budget,
     changed_files,
+    #[ignore = "not in the sample: .ci/run rest"]
     charts,
     #[ignore = "slow: .ci/run long"]
     conclusions,
+    #[ignore = "not in the sample: .ci/run rest"]
     fail_if_worse,
     failed_commands,
     failed_trials,
+    #[ignore = "not in the sample: .ci/run rest"]
     first_experiments,
     full_disk,
     #[ignore = "slow: .ci/run long"]
@@ -54,7 +57,9 @@ transcripts![
     options,
     outage_reports,
     parts,
+    #[ignore = "not in the sample: .ci/run rest"]
     releases,
+    #[ignore = "not in the sample: .ci/run rest"]
     repeat,
     #[ignore = "slow: .ci/run long"]
     standard_faults,

@@ -17,6 +17,7 @@ fn between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_page_opens_with_the_scorecard_and_its_chart_and_keeps_text_as_text() {
     let lab = Lab::new(&[PARTITION]);
     lab.write("t.toml", &format!("title = '<script>&'{PARTITION}"));

@@ -80,6 +80,7 @@ fn without_commas(row: &[String]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_table_has_the_figures_of_run_for_each_value() {
     for (options, key, values) in sweep::every(2, SWEEPS.to_vec()) {
         let line = format!("export {options} --sweep {key}={} --svg -", values.join(","));
@@ -101,6 +102,7 @@ fn the_scale_goes_on_where_the_scenario_ends_during_an_outage() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn lab_offers_the_worst_trial_beside_the_mildest_value() {
     let lab = "lab failover --set hz=20 --sweep cluster-node-timeout=2s,1s,4s --trials 3";
     let report = printed(lab);
@@ -129,6 +131,7 @@ fn lab_offers_the_worst_trial_beside_the_mildest_value() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn recordings_play_both_runs_to_the_end_of_the_scale() {
     for option in ["--cast", "--animation"] {
         let line =

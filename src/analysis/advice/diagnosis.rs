@@ -12,6 +12,7 @@ use engine::service::{Reason, Service};
 use engine::trace::HostId;
 use engine::world::World;
 use slot::SlotSet;
+use support::Order as _;
 
 /// The kinds of problems, most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,7 +118,7 @@ impl Scope {
         for check in checks(w) {
             check(w, &mut diagnosis);
         }
-        diagnosis.problems.sort_by_key(|problem| problem.kind);
+        diagnosis.problems.order_by_key(|problem| problem.kind);
         diagnosis
     }
 

@@ -8,6 +8,7 @@ use engine::base::Dur;
 use engine::redis::server::dispatch::NOREPLICAS;
 use engine::trace::HostId;
 use engine::world::World;
+use support::Order as _;
 
 /// How often an operator looks for what is still wrong.
 const ROUNDS: usize = 5;
@@ -240,7 +241,7 @@ impl Operator<'_> {
         self.repair_network()?;
         // A replica that woke up before its master could replace it.
         let mut frozen = diagnosis.nodes(ProblemKind::Frozen);
-        frozen.sort_by_key(|&node| self.world().server(node).is_none_or(|s| !s.is_master()));
+        frozen.order_by_key(|&node| self.world().server(node).is_none_or(|s| !s.is_master()));
         self.bring_back(&frozen)
     }
 
@@ -307,6 +308,6 @@ fn partitions(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
             None => sides.push(vec![node]),
         }
     }
-    sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
+    sides.order_by_key(|side| std::cmp::Reverse(side.len()));
     sides
 }

@@ -9,7 +9,7 @@ use crate::account::failovers::{
 };
 use engine::base::{SimTime, tr};
 use engine::trace::HostId;
-use support::abbreviated_names;
+use support::{Order as _, abbreviated_names};
 
 /// A `CLUSTER FAILOVER` that its replica gave up.
 struct Timeout<'a> {
@@ -26,7 +26,7 @@ pub(super) fn remarks(run: TracedRun<'_>, account: &Account) -> Vec<String> {
         remarks.push(describe_second_master(run, second));
     }
     let mut all = Vec::from_iter(failovers.records.iter().flat_map(|record| timeouts(record)));
-    all.sort_by_key(|timeout| timeout.at);
+    all.order_by_key(|timeout| timeout.at);
     let mut split: BTreeMap<u64, Vec<HostId>> = BTreeMap::new();
     for timeout in &all {
         match timeout.election {

@@ -14,7 +14,7 @@ use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
 use engine::world::plan::Action;
 use engine::world::routine::Routine;
-use support::abbreviated_names;
+use support::{Order as _, abbreviated_names};
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const MAX_LINE_CHARS: usize = 120;
@@ -50,7 +50,7 @@ fn are_alike(a: &Entry, b: &Entry) -> bool {
 /// several times is named as a whole, and so are simultaneous faults of one kind.
 pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
     let mut faults = faults.to_vec();
-    faults.sort_by_key(|fault| (fault.step, fault.step_index));
+    faults.order_by_key(|fault| (fault.step, fault.step_index));
     let mut names = Vec::new();
     for step in faults.chunk_by(|a, b| is_same_step(a, b) || are_alike(a, b)) {
         let (first, last) = (step[0], step[step.len() - 1]);

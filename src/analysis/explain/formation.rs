@@ -9,7 +9,7 @@ use engine::service::Service;
 use engine::trace::text::{Topic, localized_headline};
 use engine::trace::{Event, HostId, Names};
 use engine::world::{FORMATION_LIMIT, World, probe::ready::Shortfall};
-use support::counted;
+use support::{Order as _, counted};
 
 struct SyncFailure<'a> {
     master: HostId,
@@ -33,7 +33,7 @@ pub fn waits_for(w: &World) -> Vec<String> {
     }
     // A missing connection is the cause of whatever else the sentinels lack.
     let mut shortfalls = Vec::from_iter(w.sentinel_shortfalls());
-    shortfalls.sort_by_key(|(_, lack)| !matches!(lack, Shortfall::Connection { .. }));
+    shortfalls.order_by_key(|(_, lack)| !matches!(lack, Shortfall::Connection { .. }));
     out.extend(shortfalls.iter().map(|(host, lack)| describe_sentinel(w, *host, lack)));
     let running = expected.iter().filter_map(|&host| w.server(host));
     let members = running.filter(|server| server.bus.is_some()).count();

@@ -14,6 +14,7 @@ use engine::service::{Reason, Service};
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
 use slot::{SLOTS, SlotSet};
+use support::Order as _;
 
 /// Returns the masters that do not serve, and that nobody has replaced.
 pub fn lost_masters(w: &World, service: &Service) -> Vec<LostMaster> {
@@ -219,7 +220,7 @@ pub fn is_outnumbered(w: &World, node: HostId) -> bool {
 /// masters claim a slot, the one with the highest configEpoch owns it.
 pub fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
     let mut claims = Vec::from_iter(newest_claims(w));
-    claims.sort_by_key(|(_, claim)| Reverse(claim.epoch));
+    claims.order_by_key(|(_, claim)| Reverse(claim.epoch));
     let mut free = SlotSet::from_range(0..=SLOTS - 1);
     let mut owners = Vec::new();
     for (node, claim) in claims {

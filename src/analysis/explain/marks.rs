@@ -6,6 +6,7 @@ use engine::base::{Dur, Id as _};
 use engine::trace::HostId;
 use engine::world::{World, plan::Action};
 use scenario::steps;
+use support::Order as _;
 
 /// Actions of one kind that are this close together share a mark.
 const SAME_MARK_WITHIN: Dur = Dur::ms(1);
@@ -21,7 +22,7 @@ pub struct Mark {
 /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
 pub fn past_marks(w: &World) -> Vec<Mark> {
     let mut steps = Vec::from_iter(w.step_times().filter(|(at, _)| *at <= w.now()));
-    steps.sort_by_key(|(at, _)| *at);
+    steps.order_by_key(|(at, _)| *at);
     let formed = w.formed_at.unwrap_or_default();
     let mut marks = Vec::new();
     let mut stopped = BTreeSet::new();

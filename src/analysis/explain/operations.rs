@@ -11,7 +11,7 @@ use engine::check::{Outcome, ledger::UndoneFlush};
 use engine::trace::HostId;
 use engine::world::World;
 use engine::world::probe::blocker::CommandBlocker;
-use support::counted;
+use support::{Order as _, counted};
 
 /// The number of sentences about commands that are not done, without and with `-v`.
 const MAX_SENTENCES: usize = 2;
@@ -38,11 +38,11 @@ pub(crate) fn unfinished(
     }
     let mut groups = group_alike(unfinished);
     // If there is no room for all, a reshard matters more than a mistyped command.
-    groups.sort_by_key(|group| group[0].slots_moved.is_none());
+    groups.order_by_key(|group| group[0].slots_moved.is_none());
     let most = if is_verbose { MAX_VERBOSE_SENTENCES } else { MAX_SENTENCES };
     let others: usize = groups.iter().skip(most).map(Vec::len).sum();
     groups.truncate(most);
-    groups.sort_by_key(|group| group[0].span.from);
+    groups.order_by_key(|group| group[0].span.from);
     let mut sentences = Vec::from_iter(groups.iter().map(|group| group_sentence(w, group)));
     if others > 0 {
         let others = counted(others, "other command", "条命令");

@@ -12,7 +12,7 @@ use engine::base::{Dur, tr};
 use engine::service::{Outage, Reason, Refusal};
 use engine::trace::HostId;
 use engine::world::World;
-use support::{abbreviated_names, counted};
+use support::{Order as _, abbreviated_names, counted};
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
@@ -33,9 +33,9 @@ pub fn story(w: &World, outage: &Outage) -> String {
         }
     }
     let left_out = all.len().saturating_sub(MAX_REASONS);
-    all.sort_by_key(|&(_, total)| Reverse(total));
+    all.order_by_key(|&(_, total)| Reverse(total));
     all.truncate(MAX_REASONS);
-    all.sort_by_key(|(ground, _)| ground.span.from);
+    all.order_by_key(|(ground, _)| ground.span.from);
     let mut clauses = Vec::from_iter(all.iter().map(|(it, _)| describe_ground(w, outage, it)));
     if left_out > 0 {
         let others = counted(left_out, "other cause", "个原因");

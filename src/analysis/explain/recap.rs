@@ -10,7 +10,7 @@ use engine::trace::phase::{Milestones, Phase, PhaseTime};
 use engine::trace::text::localized_headline;
 use engine::trace::{Fact, FactId};
 use engine::world::World;
-use support::counted;
+use support::{Order as _, counted};
 
 /// The wording of a [`FailoverRecord`], or of what real logs show of a failover. Whatever is
 /// unknown is left out of the sentences.
@@ -194,7 +194,7 @@ impl Recap {
         let known = all.into_iter().filter_map(|(at, text)| at.zip(text));
         let mut moments: Vec<KeyMoment> = known.map(|(at, text)| KeyMoment { at, text }).collect();
         moments.extend(self.ending.clone());
-        moments.sort_by_key(|moment| moment.at);
+        moments.order_by_key(|moment| moment.at);
         moments
     }
 

@@ -29,7 +29,7 @@ use engine::check::ledger::LossGroup;
 use engine::service::{Reason, Refusal, Service, Span};
 use engine::trace::HostId;
 use engine::world::World;
-use support::{Report, abbreviated_names, counted};
+use support::{Order as _, Report, abbreviated_names, counted};
 
 /// The number of reasons why a deployment does not form, without `-v`.
 const MAX_CONDITIONS: usize = 3;
@@ -83,7 +83,7 @@ impl Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
         let MasterFates { mut failovers, attempts, mut restarts, remarks } =
             MasterFates::of(w, &account);
-        failovers.sort_by_key(|recap| recap.milestones.promoted);
+        failovers.order_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
             recap.link_to(w, &account.availability);
         }

@@ -15,6 +15,7 @@ use engine::rerun::{Budget, Repeat};
 use engine::service::Availability;
 use engine::world::World;
 use engine::world::journal::{Entry, FaultKind};
+use support::Order as _;
 
 /// Commands and subcommands without keys that change nothing.
 const QUERIES: [&str; 17] = [
@@ -171,7 +172,7 @@ impl<'a> Suspects<'a> {
                 faults.extend(earlier.iter().rfind(is_its).copied());
             }
         }
-        faults.sort_by_key(|fault| fault.number);
+        faults.order_by_key(|fault| fault.number);
         faults
     }
 

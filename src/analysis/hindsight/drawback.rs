@@ -5,6 +5,7 @@ use engine::rerun::drills::{PAUSE, StandardFault};
 use engine::rerun::gain::{Differences, is_reduced};
 use engine::rerun::judging::{self, Losses};
 use engine::rerun::{Amount, Harm, HarmKind};
+use support::Order as _;
 
 /// Fewer additional failed requests are no drawback.
 const NOTABLE_FAILURES: u64 = 20;
@@ -84,7 +85,7 @@ impl PairedRuns<'_> {
         if grown.iter().any(|&(before, after)| is_reduced(after, before)) {
             grown.retain(|&(before, after)| is_reduced(after, before));
         }
-        grown.sort_by_key(|(before, after)| after.weight() - before.weight());
+        grown.order_by_key(|(before, after)| after.weight() - before.weight());
         let (before, after) = grown[grown.len() / 2];
         Drawback { kind, before, after, occasion: self.occasion }
     }

@@ -11,6 +11,7 @@ use engine::rerun::gain::{Differences, is_reduced};
 use engine::rerun::{Amount, Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
 use engine::world::plan::Plan;
 use scenario::Directives;
+use support::Order as _;
 
 /// Other seeds are tried in rounds of this size.
 const SEEDS_PER_ROUND: usize = 8;
@@ -72,7 +73,7 @@ impl ChangeSearch {
             if affordable < SMALL_BUDGET { SEEDS_PER_SMALL_ROUND } else { SEEDS_PER_ROUND };
         // The other half is for confirming, because a candidate is of no use without that.
         let most = affordable / 2;
-        changes.sort_by_key(|change| (!harm.amount(change.aim).is_notable, change.aim));
+        changes.order_by_key(|change| (!harm.amount(change.aim).is_notable, change.aim));
         let mut unscreened = Vec::new();
         let mut untried = Vec::new();
         for change in changes {
@@ -158,7 +159,7 @@ impl ChangeSearch {
 
     pub fn result(&self) -> Hindsight {
         let mut found = self.found.clone();
-        found.helps.sort_by_key(|help| help.gain);
+        found.helps.order_by_key(|help| help.gain);
         found.drills = self.vetting.drills;
         found.drills_done = self.vetting.drills_done;
         if !found.untried.is_empty() || self.vetting.is_cut_short {
@@ -199,7 +200,7 @@ impl ChangeSearch {
             }
         }
         // A small budget goes to those that may reduce the worst harm.
-        candidates.sort_by_key(|it| it.reduced[0]);
+        candidates.order_by_key(|it| it.reduced[0]);
         self.candidates = candidates.into();
     }
 

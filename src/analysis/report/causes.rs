@@ -6,7 +6,7 @@ use crate::explain::summary::Summary;
 use engine::base::tr;
 use engine::check::ledger::LossGroup;
 use engine::world::World;
-use support::{Cell, Column, Report, Table, Tone, grouped};
+use support::{Cell, Column, Order as _, Report, Table, Tone, grouped};
 
 /// The number of groups of lost writes that get a row without `-v`.
 const MAX_LOSSES: usize = 2;
@@ -16,7 +16,7 @@ pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     let mut losses = summary.losses.clone();
     let has_room = report.is_verbose() || losses.len() <= MAX_LOSSES + 1;
     let rest = if has_room { Vec::new() } else { losses.split_off(MAX_LOSSES) };
-    losses.sort_by_key(|lost| lost.ack_times());
+    losses.order_by_key(|lost| lost.ack_times());
     let mut table = Table::new([
         Column::right(tr!("lost", "丢失")),
         Column::fixed(tr!("client got OK at", "客户端收到 OK")),

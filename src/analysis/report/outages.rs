@@ -10,7 +10,7 @@ use engine::base::tr;
 use engine::service::{MIN_OUTAGE, Outage, Span};
 use engine::world::World;
 use slot::SLOTS;
-use support::{Cell, Column, Report, Table, Tone, counted, grouped};
+use support::{Cell, Column, Order as _, Report, Table, Tone, counted, grouped};
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
 const MAX_ROWS: usize = 3;
@@ -41,9 +41,9 @@ impl OutageRow {
             return OutageRow { span: outage.span, slots, ..row(only) };
         }
         let cause = tr!("an outage; its main causes:", "一次不可用，主要原因：");
-        grounds.sort_by_key(|ground| Reverse(ground.span.length()));
+        grounds.order_by_key(|ground| Reverse(ground.span.length()));
         grounds.truncate(most);
-        grounds.sort_by_key(|ground| ground.span.from);
+        grounds.order_by_key(|ground| ground.span.from);
         let parts = grounds.iter().map(row).collect();
         OutageRow { span: outage.span, slots, cause, parts }
     }
@@ -100,7 +100,7 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
 fn longest_rows(w: &World, summary: &Summary, most: usize, most_causes: usize) -> Vec<OutageRow> {
     let rank = |span: Span| (span.is_over, Reverse(span.length()));
     let mut outages = Vec::from_iter(&summary.account.availability.outages);
-    outages.sort_by_key(|outage| rank(outage.span));
+    outages.order_by_key(|outage| rank(outage.span));
     let mut rows = Vec::new();
     for outage in outages.iter().take(most) {
         rows.push(OutageRow::of_outage(w, outage, most_causes));
@@ -110,9 +110,9 @@ fn longest_rows(w: &World, summary: &Summary, most: usize, most_causes: usize) -
         let cause = tr!("rival masters: {masters}", "并存的主节点：{masters}");
         rows.push(OutageRow::new(time.span, cause));
     }
-    rows.sort_by_key(|row| rank(row.span));
+    rows.order_by_key(|row| rank(row.span));
     rows.truncate(most);
-    rows.sort_by_key(|row| row.span.from);
+    rows.order_by_key(|row| row.span.from);
     rows
 }
 
@@ -123,7 +123,7 @@ fn extent(outage: &Outage) -> String {
         |slots| if slots == SLOTS { tr!("all", "全部") } else { grouped(u64::from(slots)) };
     let mut times =
         Vec::from_iter(outage.time_by_slots.iter().map(|(&slots, &time)| (slots, time)));
-    times.sort_by_key(|&(_, time)| Reverse(time));
+    times.order_by_key(|&(_, time)| Reverse(time));
     let (usual, _) = times.remove(0);
     times.retain(|&(slots, time)| time >= MIN_OUTAGE && slots.abs_diff(usual) > usual / 10);
     let most = times.iter().filter(|&&(slots, _)| slots > usual).max();

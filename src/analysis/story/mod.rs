@@ -14,7 +14,7 @@ use engine::trace::Fact;
 use engine::world::World;
 use operations::{Operation, operations};
 use routines::{routine_of, start_of_routine};
-use support::{Cell, Column, Table, Tone, counted};
+use support::{Cell, Column, Order as _, Table, Tone, counted};
 
 /// The order in which moments get a place in a story that is too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,7 +88,7 @@ impl RunStory {
         let failovers = failover_lines(summary, main);
         for story in [&mut lines, &mut condensed] {
             story.extend_from_slice(&failovers);
-            story.sort_by_key(|line| line.at);
+            story.order_by_key(|line| line.at);
         }
         RunStory { formed, lines, condensed }
     }
@@ -105,7 +105,7 @@ impl RunStory {
             narration.push(StoryLine { rank: Rank::Narration, at: event.at, text: shown.into() });
         }
         self.lines.extend(narration);
-        self.lines.sort_by_key(|line| line.at);
+        self.lines.order_by_key(|line| line.at);
     }
 
     /// Returns a table with at most `most` rows, unless the faults and commands need more. They
@@ -137,9 +137,9 @@ impl RunStory {
 /// Keeps the `room` most important lines in their order, and returns the others.
 fn shorten(lines: &mut Vec<StoryLine>, room: usize) -> Vec<StoryLine> {
     let mut numbered = Vec::from_iter(lines.drain(..).enumerate());
-    numbered.sort_by_key(|(_, line)| line.rank);
+    numbered.order_by_key(|(_, line)| line.rank);
     let omitted = numbered.drain(room..).map(|(_, line)| line).collect();
-    numbered.sort_by_key(|(position, _)| *position);
+    numbered.order_by_key(|(position, _)| *position);
     lines.extend(numbered.into_iter().map(|(_, line)| line));
     omitted
 }

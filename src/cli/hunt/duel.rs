@@ -10,7 +10,7 @@ use crate::cli::progress::new_job;
 use engine::base::halt::unless_interrupted;
 use engine::base::{Error, Lang, error, text, tr};
 use scenario::Scenario;
-use support::Job;
+use support::{Job, Order as _};
 use verify::{
     Both, Case, Description, Difference, Duel, ROUNDS, Referee, SeedPlan, Side, Which, aimed_cases,
     count_ways,
@@ -55,7 +55,7 @@ pub(super) fn run(
         return Err(error.clone());
     }
     // Regressions come first.
-    duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
+    duel.differences.order_by_key(|difference| difference.worse == Which::Old);
     let summary = DuelSummary {
         args,
         duel: &duel,

@@ -12,7 +12,7 @@ use engine::check::Invariant;
 use engine::check::invariant::Kind;
 use engine::world::plan::Plan;
 use scenario::Scenario;
-use support::{Cell, Column, Report, Table, Tone, counted, grouped, shell_quote};
+use support::{Cell, Column, Order as _, Report, Table, Tone, counted, grouped, shell_quote};
 use verify::{Hit, Precedent, RootCause, Search, SearchResults, WINDOW, Way};
 
 /// The number of invariants, steps or reports that are listed without `-v`.
@@ -88,7 +88,7 @@ impl SearchSummary<'_> {
         for cause in self.results.causes(&self.search.options.targets) {
             rows.push(CauseRow { precedent: self.precedent(&cause.way), cause });
         }
-        rows.sort_by_key(|row| {
+        rows.order_by_key(|row| {
             let way = &row.cause.way;
             (self.novelty_rank(row), Reverse(way.damage), Reverse(way.seeds))
         });

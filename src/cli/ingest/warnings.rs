@@ -6,7 +6,7 @@ use super::layout::Room;
 use super::verdict::{format_quote, max_shown};
 use engine::base::{Dur, listed, tr};
 use operate::{Analysis, LogWarning};
-use support::{Report, counted};
+use support::{Order as _, Report, counted};
 
 /// Without `-v`, the maximum number of kinds of warnings.
 const MAX_WARNINGS: usize = 4;
@@ -25,7 +25,7 @@ pub(super) fn add_restarts(report: &mut Report, analysis: &Analysis, room: Room)
     let downtimes = analysis.restarts.iter();
     let mut restarts =
         Vec::from_iter(downtimes.map(|it| (Dur(it.started.saturating_sub(it.stopped)), it.host)));
-    restarts.sort_by_key(|&(time, _)| Reverse(time));
+    restarts.order_by_key(|&(time, _)| Reverse(time));
     for (time, host) in restarts.into_iter().take(max_shown(report, room, MAX_WARNINGS)) {
         let name = analysis.all.names.host_name(host);
         report.item(tr!("{name} was down for {}.", "{name} 停止了 {}。", time.readable()));

@@ -19,7 +19,7 @@ use engine::base::{Error, Lang, error, text, tr};
 use learn::walk::{self, Tour};
 use learn::{Depth, Palette, Theme, svg};
 use scenario::{Answer, Lesson, NOTES, Prediction, Scenario, with_section};
-use support::{Cell, Column, Report, Table, Tone};
+use support::{Cell, Column, Order as _, Report, Table, Tone};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
 
@@ -221,7 +221,7 @@ fn story_table(lesson: &Lesson, seed: u64) -> Table {
     for prediction in &lesson.predictions {
         rows.push((prediction.at, question_cells(prediction, seed)));
     }
-    rows.sort_by_key(|(at, _)| *at);
+    rows.order_by_key(|(at, _)| *at);
     let mut story = Table::new([Column::right(""), Column::left("")]);
     for (at, cells) in rows {
         for (i, cell) in cells.into_iter().enumerate() {

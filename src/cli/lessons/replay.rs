@@ -11,7 +11,7 @@ use engine::trace::MODEL;
 use engine::world::plan::{Plan, Step};
 use learn::{ExamReport, goal_line};
 use scenario::{Assignment, GoalResult, Request, Secrets, all_met, repaired_faults, steps};
-use support::{Cell, Column, Report, Table, Tone, load_text, result_cell};
+use support::{Cell, Column, Order as _, Report, Table, Tone, load_text, result_cell};
 
 const MAX_BYTES: u64 = 1 << 20;
 /// The latest time of a command or of the check.
@@ -83,7 +83,7 @@ fn answer(commands: &[String], plan: &Plan, secrets: &Secrets) -> Result<Vec<Ste
         };
         steps.extend(actions.into_iter().map(|action| Step::new(at, action)));
     }
-    steps.sort_by_key(|step| step.at);
+    steps.order_by_key(|step| step.at);
     Ok(steps)
 }
 

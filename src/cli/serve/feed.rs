@@ -7,7 +7,7 @@ use analysis::{Account, AccountReader, KeyMoment, Recap, Server, TracedRun};
 use engine::base::{Dur, SimTime, tr};
 use engine::service::{Availability, Watch};
 use engine::world::World;
-use support::{Cell, Column, Report, Table, Tone};
+use support::{Cell, Column, Order as _, Report, Table, Tone};
 
 /// How long a promotion waits to be printed together with the end of its outage.
 const SPREAD_TIME: Dur = Dur::secs(1);
@@ -49,7 +49,7 @@ impl EventFeed {
         if moments.is_empty() {
             return None;
         }
-        moments.sort_by_key(|moment| moment.at);
+        moments.order_by_key(|moment| moment.at);
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for KeyMoment { at, text } in moments {
             let time = format!("{:>TIME_WIDTH$}", at.since(formed).readable());

@@ -16,7 +16,7 @@ use keys::{
     BASELINE, BATCH, BITWISE, Contender, DEFAULT_THRESHOLD, DistributionOptions, Effort,
     Placements, SINGLE, Timing, Unit, Workload, display_key, first_disagreement, time,
 };
-use support::{Column, Report, Table, Tone, bytes, counted};
+use support::{Column, Order as _, Report, Table, Tone, bytes, counted};
 
 /// The options that work here too, but that only the help of `slot` lists.
 const UNLISTED: [&str; 5] = ["keys", "null", "raw", "resp", "csv"];
@@ -300,7 +300,7 @@ fn time_table(rows: &[Timing]) -> Table {
         Column::right(tr!("speed", "速度")),
     ]);
     let mut rows = Vec::from_iter(rows);
-    rows.sort_by_key(|row| USUAL.iter().position(|&it| it == row.measured.contender));
+    rows.order_by_key(|row| USUAL.iter().position(|&it| it == row.measured.contender));
     for row in rows {
         table.row([
             label(&row.measured.contender),

@@ -7,7 +7,7 @@ use super::moves::Moves;
 use super::summary::{BAR_WIDTH, MAX_MASTERS, tone_of};
 use engine::base::tr;
 use keys::{SlotLoads, Unit};
-use support::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+use support::{Cell, Column, Order as _, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// Asks each master that has slots about all of them.
 const ASK_ALL_MASTERS: [&str; 3] = [
@@ -126,7 +126,7 @@ fn add_masters(loads: &SlotLoads, unit: Unit, report: &mut Report) {
     let masters = Vec::from_iter(loads.masters.iter().map(|it| (it.name.as_str(), it.load)));
     let mut listed = masters.clone();
     if listed.len() > MAX_MASTERS && !report.is_verbose() {
-        listed.sort_by_key(|&(_, load)| Reverse(load));
+        listed.order_by_key(|&(_, load)| Reverse(load));
         listed.truncate(MAX_MASTERS);
     }
     let mut table = Table::new([

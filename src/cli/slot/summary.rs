@@ -4,7 +4,7 @@ use super::heat;
 use super::moves::Moves;
 use engine::base::tr;
 use keys::{Distribution, Evenness, LARGE, MasterRow, Spread, TagRow, Unit};
-use support::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+use support::{Cell, Column, Order as _, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// The number of masters that the default report lists.
 pub(super) const MAX_MASTERS: usize = 8;
@@ -137,7 +137,7 @@ impl KeyListSummary<'_> {
     /// Returns the masters, the one furthest from the average first.
     fn by_deviation(&self) -> Vec<&MasterRow> {
         let mut masters: Vec<&MasterRow> = self.list.masters.iter().collect();
-        masters.sort_by(|a, b| {
+        masters.order_by(|a, b| {
             self.percent_above_average(b).abs().total_cmp(&self.percent_above_average(a).abs())
         });
         masters

@@ -8,7 +8,7 @@ use super::{Goal, MeasuredCost, Pauses, Trials, best_candidate, measure_timeouts
 use engine::base::{Dur, Error};
 use engine::real_server::Executable;
 use scenario::Source;
-use support::Job;
+use support::{Job, Order as _};
 
 const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
 
@@ -68,7 +68,7 @@ impl TimeoutSearch<'_> {
             }
         }
         if max_outage.is_some() {
-            measured.sort_by_key(|m| m.cost.timeout);
+            measured.order_by_key(|m| m.cost.timeout);
         }
         let done = job.bar.position().min(planned);
         Ok((measured, job.is_stopped().then_some(Interruption { done, planned })))

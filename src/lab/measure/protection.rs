@@ -6,6 +6,7 @@ use engine::rerun::readiness::{Victim, masters, readiness};
 use engine::rerun::{Budget, OneByOne, first_master};
 use engine::service::Service;
 use engine::world::World;
+use support::Order as _;
 
 /// The answer varies little with the seed, so later trials save the time.
 const ASKED_TRIALS: u64 = 20;
@@ -26,7 +27,7 @@ pub(crate) fn add_protection(metrics: &mut Metrics, w: &World, trial: u64) {
     let mut masters = masters(&service);
     let turn = w.seed.wrapping_sub(1).checked_rem(masters.len() as u64).unwrap_or(0);
     masters.rotate_left(turn as usize);
-    masters.sort_by_key(|&master| first_master(w, master).is_none());
+    masters.order_by_key(|&master| first_master(w, master).is_none());
     let is_sample = masters.len() > MAX_ASKED_MASTERS;
     let victims = Vec::from_iter(masters.into_iter().take(MAX_ASKED_MASTERS).map(Victim::Master));
     let events = (EVENTS_PER_MASTER + 2 * w.dispatched()) * victims.len() as u64;

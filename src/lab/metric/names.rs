@@ -12,6 +12,7 @@ use engine::redis::tools::clients::ClientSpec;
 use engine::service::syncs::SyncCause;
 use engine::trace::phase::Phase;
 use scenario::Scenario;
+use support::Order as _;
 
 impl Metric {
     /// Returns the metric that a name on the command line means.
@@ -80,7 +81,7 @@ pub fn check<'a>(
 /// Returns the error for a metric that is none of the `known` ones.
 pub fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
     known.retain(|known| !known.is_bound());
-    known.sort_by_key(Metric::position);
+    known.order_by_key(Metric::position);
     let help = hint(metric, &known);
     let name = metric.name();
     error!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`").with_help(help)

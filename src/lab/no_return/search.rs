@@ -7,7 +7,7 @@ use engine::base::Dur;
 use engine::check::Run;
 use engine::check::recovery::{Recovery, RunLength, recovery};
 use engine::rerun::continue_run;
-use support::par_map_while;
+use support::{Order as _, par_map_while};
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
 const MIN_LEAP_PERCENT: u32 = 20;
@@ -78,9 +78,9 @@ impl<'a> BranchSearch<'a> {
             self.bisect(leap);
             leap.events = self.events_during(leap);
         }
-        self.moments.sort_by_key(|moment| moment.at_us);
+        self.moments.order_by_key(|moment| moment.at_us);
         self.moments.dedup_by_key(|moment| moment.at_us);
-        leaps.sort_by_key(|leap| leap.before.at_us);
+        leaps.order_by_key(|leap| leap.before.at_us);
         leaps
     }
 
@@ -195,7 +195,7 @@ impl Leap {
 fn largest_changes(moments: &[Moment]) -> Vec<Leap> {
     let mut leaps = Vec::from_iter(moments.windows(2).map(|it| Leap::between(&it[0], &it[1])));
     leaps.retain(|leap| leap.is_large() && leap.is_significant());
-    leaps.sort_by(|a, b| b.height().total_cmp(&a.height()));
+    leaps.order_by(|a, b| b.height().total_cmp(&a.height()));
     leaps.truncate(MAX_LEAPS);
     leaps
 }

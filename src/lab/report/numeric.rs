@@ -3,6 +3,7 @@
 use super::{Scale, chart::Axis, study::Study};
 use crate::experiment::SCENARIO;
 use scenario::Setting;
+use support::Order as _;
 
 /// Values that are closer than this share of their range crowd an axis.
 const CLOSEST: f64 = 0.05;
@@ -53,6 +54,6 @@ fn numbers(settings: &[Setting], parse: fn(&Setting) -> Option<f64>) -> Option<V
         let number = parse(setting).filter(|number| number.is_finite() && *number >= 0.0)?;
         values.push(SweptNumber { index, number });
     }
-    values.sort_by(|a, b| a.number.total_cmp(&b.number));
+    values.order_by(|a, b| a.number.total_cmp(&b.number));
     Some(values)
 }

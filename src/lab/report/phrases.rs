@@ -11,7 +11,7 @@ use engine::base::tr;
 use engine::check::recovery::RunLength;
 use engine::rerun::drills::StandardFault;
 use engine::rerun::{BlindSpot, Evidence};
-use support::{counted, grouped};
+use support::{Order as _, counted, grouped};
 
 /// Says where something was seen: `with after.toml, when a master is killed`.
 pub(super) fn situation(row: &Row, variant: &str) -> String {
@@ -63,7 +63,7 @@ pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
 
 /// Gives the typical figure of both sides, in the order of the variants.
 fn side_by_side(study: &Study<'_>, row: &Row, mut sides: [&Side; 2]) -> String {
-    sides.sort_by_key(|side| side.variant);
+    sides.order_by_key(|side| side.variant);
     let [first, second] = sides;
     let [amount, other] = sides.map(|side| row.metric.scale().cell(side.typical()));
     let harm = capitalised(&clause(study, row, first, &amount));

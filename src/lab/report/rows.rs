@@ -19,7 +19,7 @@ use crate::samples::{Samples, Unit, VariantSamples};
 use crate::stats::{Summary, sorted};
 use engine::base::tr;
 use support::table::write_row;
-use support::{Report, Tone, par_filter_map};
+use support::{Order as _, Report, Tone, par_filter_map};
 
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -216,7 +216,7 @@ pub(super) fn write_csv_with(
 ) -> io::Result<()> {
     let names: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     let mut metrics: Vec<&String> = names.into_iter().collect();
-    metrics.sort_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
+    metrics.order_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
     let mut table = csv::Writer::from_writer(out);
     let mut titles = Vec::from(["trial", "seed", "variant", "ok", "digest"].map(String::from));
     titles.extend(

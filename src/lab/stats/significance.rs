@@ -13,6 +13,7 @@
 
 use super::sorted;
 use serde::Serialize;
+use support::Order as _;
 
 /// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes
 /// tens of milliseconds.
@@ -95,7 +96,7 @@ pub fn kolmogorov_tail(x: f64) -> f64 {
 /// depend on each other.
 pub fn holm(p: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p.len()).collect();
-    order.sort_by(|&i, &j| p[i].total_cmp(&p[j]));
+    order.order_by(|&i, &j| p[i].total_cmp(&p[j]));
     let mut adjusted = vec![1.0; p.len()];
     let mut floor: f64 = 0.0;
     for (rank, &i) in order.iter().enumerate() {

@@ -24,7 +24,7 @@ use engine::redis::rules::{Rule, Rules, Version, all};
 use engine::trace::{Level, phase::Phase};
 use engine::world::plan::Action;
 use scenario::Scenario;
-use support::par_map_while;
+use support::{Order as _, par_map_while};
 
 /// The number of seeds that tell whether rules have any effect. A cause must change the outage of
 /// three seeds in four, so the chance that it changes none of these is below 0.4%.
@@ -342,7 +342,7 @@ impl Upgrade<'_> {
                 found.push(RuleEffect { cause, without, is_significant });
             }
         }
-        found.sort_by(|a, b| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
+        found.order_by(|a, b| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
         Some(found)
     }
 

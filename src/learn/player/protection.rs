@@ -11,6 +11,7 @@ use engine::rerun::readiness::{Readiness, masters};
 use engine::trace::Level;
 use engine::world::World;
 use engine::world::time_travel::{Replay, Timeline};
+use support::Order as _;
 
 /// Time alone can make a replica unfit, so a run is judged this often for a while after a step.
 const PERIOD: Dur = Dur::secs(2);
@@ -95,7 +96,7 @@ impl Accounts {
             Work::Drills(mut drills) => {
                 drills.advance(events);
                 if drills.is_done() {
-                    drills.prospects.sort_by_key(|prospect| prospect.master);
+                    drills.prospects.order_by_key(|prospect| prospect.master);
                     protection.known = Some(Judgement { at, prospects: drills.prospects });
                 } else {
                     protection.work = Some((at, Work::Drills(drills)));

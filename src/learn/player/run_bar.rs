@@ -7,6 +7,7 @@ use super::{ink::Ink, outline::Outline};
 use engine::base::{Dur, Lang, SimTime, tr};
 use engine::world::plan::Action;
 use scenario::steps;
+use support::Order as _;
 
 /// The bar of a sandbox begins with this length, and doubles whenever the run reaches its end.
 const FIRST_SANDBOX_LENGTH: Dur = Dur::secs(30);
@@ -113,7 +114,7 @@ impl RunMoment<'_> {
         let typed = self.timeline.actions().iter().map(|(at, action)| (*at, action));
         actions.extend(routines.chain(typed).filter(|(at, _)| *at > world.now()));
         actions.retain(|(_, it)| steps::changes(it) && !matches!(it, Action::Say { .. }));
-        actions.sort_by_key(|(at, _)| *at);
+        actions.order_by_key(|(at, _)| *at);
         let mut marks = Vec::new();
         for together in actions.chunk_by(|(a, _), (b, _)| steps::are_together(*a, *b)) {
             let (at, _) = together[together.len() - 1];
@@ -137,7 +138,7 @@ impl RunBar {
     pub fn shared_with(mut self, other: RunBar, from: i64, to: i64) -> RunBar {
         self.stretches.extend(other.stretches);
         self.stretches.retain(|stretch| from <= stretch.to && stretch.from <= to);
-        self.stretches.sort_by_key(|stretch| stretch.ink == Ink::Bad);
+        self.stretches.order_by_key(|stretch| stretch.ink == Ink::Bad);
         self.marks.extend(other.marks);
         self.marks.retain(|mark| (from..=to).contains(&mark.at));
         let mut bar = RunBar {
@@ -156,10 +157,10 @@ impl RunBar {
     fn arrange_marks(&mut self) {
         let RunBar { from, to, now, .. } = *self;
         let place = |mark: &BarMark| (mark.at - from) * MAX_MARKS / (to - from);
-        self.marks.sort_by_key(|mark| (place(mark), mark.label.ink != Ink::Bad, mark.at));
+        self.marks.order_by_key(|mark| (place(mark), mark.label.ink != Ink::Bad, mark.at));
         self.marks.dedup_by(|a, b| place(a) == place(b));
         let next = self.marks.iter().map(|mark| mark.at).find(|at| *at > now);
-        self.marks.sort_by_key(|mark| {
+        self.marks.order_by_key(|mark| {
             (Some(mark.at) != next, mark.label.ink != Ink::Bad, mark.at.abs_diff(now))
         });
         for mark in &mut self.marks {

@@ -10,6 +10,7 @@ use engine::check::{Book, Cause, Writes};
 use engine::service::{Availability, Span};
 use engine::trace::HostId;
 use engine::world::{World, time_travel::Timeline};
+use support::Order as _;
 
 /// The same figures as `run` reports for a run that ends at this moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -186,7 +187,7 @@ fn takeovers(
         let from = record.victim.name(&world.names);
         takeovers.push(Takeover { at, from, by: winner.name(&world.names), outage });
     }
-    takeovers.sort_by_key(|takeover| takeover.at);
+    takeovers.order_by_key(|takeover| takeover.at);
     takeovers
 }
 
@@ -209,7 +210,7 @@ fn losses(world: &World, writes: &Writes) -> Vec<LostWrites> {
             all.push(LostWrites { at, count, cause, replacement, by_writer: vec![part] });
         }
     }
-    all.sort_by_key(|lost| (lost.at, lost.count));
+    all.order_by_key(|lost| (lost.at, lost.count));
     all
 }
 

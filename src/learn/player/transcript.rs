@@ -14,6 +14,7 @@ use engine::trace::{FactId, HostId};
 use engine::world::probe::blocker::CommandBlocker;
 use engine::world::{World, files, plan::Action, time_travel::Timeline};
 use scenario::{shell, steps};
+use support::Order as _;
 
 /// redis-cli prints how long a reply took if it was at least this long.
 const SLOW_REPLY: Dur = Dur::ms(500);
@@ -65,7 +66,7 @@ pub(crate) fn exchanges(run: WatchedRun<'_>) -> Vec<CommandExchange> {
     // While a seek is under way, the steps of the current moment may still be in the queue.
     let is_due = |at| at <= world.now() && world.next_time() != Some(at);
     let mut steps: Vec<_> = world.step_times().filter(|(at, _)| is_due(*at)).collect();
-    steps.sort_by_key(|(at, _)| *at);
+    steps.order_by_key(|(at, _)| *at);
     let operations = accounts.operations(timeline);
     let mut reader = ExchangeReader::new(world, &operations);
     let mut out = Vec::new();

@@ -8,6 +8,7 @@ use super::periods::{Period, PeriodEnd};
 use analysis::Recap;
 use engine::base::{Dur, SimTime, tr};
 use engine::trace::phase::Milestones;
+use support::Order as _;
 
 /// A failover, a failed attempt, or another outage. All times, including those of the milestones,
 /// are log timestamps in microseconds.
@@ -153,7 +154,7 @@ pub fn count_outages(incidents: &[Incident]) -> usize {
             ..span
         });
     }
-    spans.sort_by_key(|span| span.first);
+    spans.order_by_key(|span| span.first);
     let mut count = 0;
     let mut until = None;
     for span in spans {

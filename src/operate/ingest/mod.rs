@@ -83,6 +83,7 @@ use merging::merge_logs;
 use periods::Period;
 use process::LoggedProcess;
 use servers::LoggedServers;
+use support::Order as _;
 use ties::AllTies;
 use verdict::LogVerdict;
 use warnings::{LogWarning, Warnings};
@@ -255,7 +256,7 @@ impl MergedLogs {
         restarts.retain(|it| {
             span.is_some_and(|span| span.first <= it.stopped && it.started <= span.last)
         });
-        restarts.sort_by_key(|restart| restart.started);
+        restarts.order_by_key(|restart| restart.started);
         let span = span.map(|span| (span.first, span.last));
         Analysis {
             all,

@@ -14,6 +14,7 @@ use super::wipes::{self, Wipe};
 use super::{cluster, discards, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
 use engine::base::{Dur, tr};
 use engine::trace::Trace;
+use support::Order as _;
 
 /// A little more than the default `down-after-milliseconds`.
 const USUAL_DETECTION: Dur = Dur::secs(35);
@@ -33,7 +34,7 @@ pub(super) fn find(
     incidents.extend(group_incidents);
     incidents.extend(handovers::find(trace, servers, &incidents));
     incidents.extend(wipes.iter().map(|wipe| wipe.incident(servers)));
-    incidents.sort_by_key(Incident::first_time);
+    incidents.order_by_key(Incident::first_time);
 
     let parts = cluster_verdict.into_iter().chain(group_verdicts);
     let mut verdict = verdict(servers, parts, &wipes, end);

@@ -4,6 +4,7 @@
 use super::Log;
 use super::sentinel_metrics::{self, Extract, Line, Marks};
 use engine::trace::{LogLevel, read};
+use support::Order as _;
 
 /// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial
 /// master's log. `marks` holds the times of the test's later actions, such as restarts, in ms since
@@ -72,7 +73,7 @@ impl CollectedLines {
     }
 
     fn measured(mut self, injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
-        self.lines.sort_by_key(|line| line.clock);
+        self.lines.order_by_key(|line| line.clock);
         let since = injected.unwrap_or(0);
         let down = self.lines.iter().find(|line| line.is_since(since) && line.accuses_master())?;
         let address = down.master_address()?;

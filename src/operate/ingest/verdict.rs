@@ -5,6 +5,7 @@ use analysis::{Gate, LostMaster, Writes};
 use engine::base::Dur;
 use engine::trace::{HostId, sentinel::SentinelEvent};
 use slot::SLOTS;
+use support::Order as _;
 
 /// A line of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -210,7 +211,7 @@ impl LogVerdict {
     /// Puts the worst problem first. Of equal ones, one with a known cause comes first, then a
     /// doubt about which server is the master, and then the one with the earliest gate.
     pub(super) fn sort(&mut self) {
-        self.problems.sort_by_key(|p| {
+        self.problems.order_by_key(|p| {
             let is_about_masters = p.harm == Harm::Doubt && p.gate == Some(Gate::Clients);
             (p.harm, !p.has_cause, !is_about_masters, p.gate.is_none(), p.gate)
         });

@@ -15,6 +15,7 @@ use engine::redis::registry::Registry;
 use engine::trace::read::{Line, captures};
 use engine::trace::sentinel::{Kind, SentinelNote};
 use engine::trace::{CantFailover, Fact, HostId, LogLevel};
+use support::Order as _;
 
 /// Lines that look like trouble, although nothing is wrong.
 const HARMLESS: [&str; 22] = [
@@ -111,7 +112,7 @@ impl LogWarning {
     /// Returns whole sentences, if the kind of line is a known one.
     pub fn meaning(&self, names: &Registry) -> Option<String> {
         let mut logs = Vec::from_iter(self.hosts.iter().copied());
-        logs.sort_by_key(|&host| host != self.first.host);
+        logs.order_by_key(|&host| host != self.first.host);
         let logs = Vec::from_iter(logs.into_iter().map(|host| names.host_name(host)));
         meaning(&self.first.text, &logs, names)
     }
@@ -198,7 +199,7 @@ impl Warnings {
                 all.push((class, LogWarning { is_explained: true, ..warning }));
             }
         }
-        all.sort_by_key(|(class, w)| (w.is_routine, *class != LineClass::Trouble, w.first.clock));
+        all.order_by_key(|(class, w)| (w.is_routine, *class != LineClass::Trouble, w.first.clock));
         all.into_iter().map(|(_, warning)| warning).collect()
     }
 }
@@ -212,7 +213,7 @@ fn is_explained(burst: &LogWarning, outages: &[LogPeriod], verdict: &LogVerdict)
 }
 
 fn sum(mut bursts: Vec<LogWarning>) -> Option<LogWarning> {
-    bursts.sort_by_key(|burst| burst.first.clock);
+    bursts.order_by_key(|burst| burst.first.clock);
     let mut bursts = bursts.into_iter();
     let mut sum = bursts.next()?;
     for burst in bursts {

@@ -14,8 +14,8 @@ use crate::what_if::evidence::{
 use engine::base::{Error, error, text, tr};
 use engine::redis::rules::Version;
 use engine::redis::sentinel::max_link_down;
-use support::lookalike;
 use support::paste::clean;
+use support::{Order as _, lookalike};
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
@@ -81,7 +81,7 @@ fn newest_first(evidence: &Evidence) -> impl Iterator<Item = Replies<'_>> {
     let sentinels = evidence.witnesses.iter().filter(|witness| !witness.records.is_empty());
     let (mut sentinels, partial): (Vec<&Witness>, Vec<&Witness>) =
         sentinels.partition(|witness| record_of(witness, Part::Master).is_some());
-    sentinels.sort_by_key(|witness| {
+    sentinels.order_by_key(|witness| {
         let master = record_of(witness, Part::Master);
         Reverse(master.and_then(|master| master.count("config-epoch")))
     });

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use super::layout::Layout;
 use super::{shards::Shards, survey::MANY_VOTES};
+use support::Order as _;
 
 /// A reduced cluster, and the sets of nodes whose failure is simulated on it.
 #[derive(Clone, Debug)]
@@ -57,7 +58,7 @@ pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) ->
         let replicas = masters.iter().flat_map(|&node| shards.replicas(node)).copied().collect();
         singles.push(Batch { losses: vec![Loss { position, nodes, masters }], replicas });
     }
-    singles.sort_by_key(|single| single.replicas.len());
+    singles.order_by_key(|single| single.replicas.len());
 
     let max_replicas = MIN_MASTERS.min(shards.voter_count() as usize) / MASTERS_PER_REPLICA;
     let mut batches: Vec<Batch<'_>> = Vec::new();

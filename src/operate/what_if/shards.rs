@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use super::layout::{Layout, Member};
 use super::loss::Class;
 use engine::redis::rules::majority;
+use support::Order as _;
 
 /// The shards of a layout.
 #[derive(Clone, Debug)]
@@ -54,7 +55,7 @@ pub struct LossSummary {
 impl Shards {
     pub fn of(layout: &Layout) -> Shards {
         let mut by_name: Vec<usize> = (0..layout.members.len()).collect();
-        by_name.sort_by_key(|&node| &layout.members[node].instance.id);
+        by_name.order_by_key(|&node| &layout.members[node].instance.id);
         let member = |(node, member): (usize, &Member)| ShardMember {
             master: member.master,
             slots: member.owned(),

@@ -18,7 +18,7 @@ use engine::base::{Dur, Error, error, tr};
 use engine::params::{Config, Source};
 use engine::redis::rules::Version;
 use slot::SlotSet;
-use support::{counted, grouped};
+use support::{Order as _, counted, grouped};
 
 pub use remarks::Remarks;
 pub use sentinels::{OwnSentinel, Sentinels};
@@ -314,6 +314,6 @@ fn in_scenario_order(nodes: Vec<DraftNode>, masters: usize) -> Vec<DraftNode> {
         }
         ranked.push((rank, node));
     }
-    ranked.sort_by_key(|(rank, node)| (*rank, node.master));
+    ranked.order_by_key(|(rank, node)| (*rank, node.master));
     ranked.into_iter().map(|(_, node)| node).collect()
 }

@@ -11,7 +11,7 @@ use crate::Scenario;
 use engine::base::{Dur, tr};
 use engine::check::run_for_people;
 use engine::trace::Level;
-use support::counted;
+use support::{Order as _, counted};
 
 /// The number of seeds among which an incident with each fault is looked for.
 const SEEDS_TO_SEARCH: u64 = 1000;
@@ -228,7 +228,7 @@ impl Requirement {
             Self::Mistake => !lesson.exercise.mistakes.is_empty(),
             Self::OneQuestionAtATime => {
                 let mut questions = Vec::from_iter(&lesson.predictions);
-                questions.sort_by_key(|question| (question.at, question.until));
+                questions.order_by_key(|question| (question.at, question.until));
                 questions.is_sorted_by(|earlier, later| earlier.until <= later.at)
             }
         }

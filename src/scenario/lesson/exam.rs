@@ -9,6 +9,7 @@ use engine::check::{Expect, Expectation, Monitor, Verdict, Wording, advance, for
 use engine::trace::Level;
 use engine::world::World;
 use engine::world::plan::{Action, Plan};
+use support::Order as _;
 
 /// The correct answer to a prediction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,7 +138,7 @@ impl Lesson {
         let mut monitor = Monitor::default();
         form(&mut world, &mut monitor);
         let mut order: Vec<usize> = (0..self.predictions.len()).collect();
-        order.sort_by_key(|&i| self.predictions[i].until);
+        order.order_by_key(|&i| self.predictions[i].until);
         let mut found = vec![None; order.len()];
         for i in order {
             let prediction = &self.predictions[i];

@@ -7,6 +7,7 @@ use super::goal::Goal;
 use super::{Exercise, Text};
 use engine::base::Rng;
 use engine::world::plan::{Plan, Step};
+use support::Order as _;
 
 /// An exercise, and the faults that can be drawn for it.
 #[derive(Clone, Debug)]
@@ -62,8 +63,8 @@ impl Pool {
             exercise.steps.extend_from_slice(&fault.steps);
             exercise.solution.extend_from_slice(&fault.solution);
         }
-        exercise.steps.sort_by_key(|step| step.at);
-        exercise.solution.sort_by_key(|step| step.at);
+        exercise.steps.order_by_key(|step| step.at);
+        exercise.solution.order_by_key(|step| step.at);
         exercise
     }
 }

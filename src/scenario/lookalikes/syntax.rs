@@ -6,8 +6,8 @@ use toml_parser::{Source, lexer::TokenKind};
 
 use super::unexpected;
 use crate::diagnostics::Problem;
-use support::lookalike;
 use support::lookalike::Lookalike;
+use support::{Order as _, lookalike};
 
 /// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
 fn bare_words(text: &str) -> impl Iterator<Item = Range<usize>> {
@@ -39,7 +39,7 @@ pub(crate) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
             *problem = unexpected(at..at + character.found.len_utf8(), character);
         }
     }
-    problems.sort_by_key(|problem| problem.span.start);
+    problems.order_by_key(|problem| problem.span.start);
     problems.dedup();
 }
 

@@ -10,6 +10,7 @@ use crate::schema::{self, Do, Words};
 use engine::base::{Dur, tr};
 use engine::params::choices;
 use engine::world::plan::Step;
+use support::Order as _;
 
 /// The time between two actions of a script.
 const ACTION_INTERVAL: Dur = Dur::ms(100);
@@ -160,7 +161,7 @@ impl Lower {
                 help,
             );
         }
-        variant.steps.sort_by_key(|step| step.at);
+        variant.steps.order_by_key(|step| step.at);
         variant
     }
 

@@ -58,6 +58,7 @@ use engine::params::Unmodelled;
 use engine::redis::rules::Rules;
 use engine::world::plan::Step;
 use engine::world::plan::{ClientPlan, NodeLayout, NodeSpec, Plan};
+use support::Order as _;
 
 pub(super) use addresses::ipv4_pattern_offset;
 pub(super) use clients::CLIENT_KINDS;
@@ -111,7 +112,7 @@ pub(super) fn scenario(
     {
         return Ok(scenario);
     }
-    problems.sort_by_key(|p| (p.source, p.span.start));
+    problems.order_by_key(|p| (p.source, p.span.start));
     // A table for several nodes is converted once for each.
     problems.dedup();
     problems.truncate(MAX_PROBLEMS);

@@ -13,6 +13,7 @@ use engine::check::happening::happening;
 use engine::world::plan::Action;
 use engine::world::plan::Step;
 use engine::world::trigger::Trigger;
+use support::Order as _;
 
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>]) {
@@ -33,7 +34,7 @@ impl Lower {
                 .steps
                 .extend(steps.into_iter().map(|step| Step { trigger: trigger.clone(), ..step }));
         }
-        self.timeline.steps.sort_by_key(|step| (step.at, step.trigger.is_some()));
+        self.timeline.steps.order_by_key(|step| (step.at, step.trigger.is_some()));
     }
 
     /// `last` is the time of the step before it.

@@ -8,6 +8,7 @@ use super::super::table::{Shape, table};
 use super::{
     Check, Client, Cluster, Exercise, Named, Replication, Sentinel, Setting, Step, TEXTS, Text,
 };
+use support::Order as _;
 
 table! {
     Incident = "[lesson.exercise.incident]",
@@ -53,7 +54,7 @@ impl FromValue for PlacedFaults {
                 place.iter().map(|(k, v)| (format!("${}", k.get_ref()), &*v.get_ref().0)),
             );
             // `$slots` must not be taken for `$slot`.
-            variables.sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
+            variables.order_by_key(|(name, _)| std::cmp::Reverse(name.len()));
             placed.push(Incident::from_value(&filled_in(value, &variables), reader)?.fault);
             // Each further place would repeat the errors.
             if reader.has_problems() {

@@ -8,6 +8,7 @@ use toml_parser::lexer::TokenKind;
 use super::{REPLIES, Secrets};
 use crate::read::Value;
 use engine::params::{BLANK, takes_password};
+use support::Order as _;
 
 /// A string or a number, with the key that it stands under.
 struct Leaf<'a> {
@@ -22,7 +23,7 @@ pub(super) fn replace(text: &str, secrets: &Secrets) -> String {
     let Ok(tree) = DeTable::parse(text) else { return text.into() };
     let mut leaves = Vec::new();
     add_table(tree.get_ref(), None, text, &mut leaves);
-    leaves.sort_by_key(|leaf| leaf.place.start);
+    leaves.order_by_key(|leaf| leaf.place.start);
     let lowercase = text.to_ascii_lowercase();
     // In other replies, a password such as `master` is an ordinary word.
     let asks_for_secrets = lowercase.contains("config get") || lowercase.contains("acl ");
@@ -44,7 +45,7 @@ pub(super) fn replace(text: &str, secrets: &Secrets) -> String {
             edits.push((place.clone(), secrets.in_comment(&text[place])));
         }
     }
-    edits.sort_by_key(|(place, _)| place.start);
+    edits.order_by_key(|(place, _)| place.start);
 
     let mut replaced = String::with_capacity(text.len());
     let mut copied_to = 0;

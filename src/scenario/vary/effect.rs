@@ -17,6 +17,7 @@ use engine::params::{self, Config, Directive, ignored_setting, strange_to};
 use engine::redis::rules::{Rules, Version, rule};
 use engine::rerun::drills::NO_FAULT;
 use engine::world::plan::{Action, Plan};
+use support::Order as _;
 
 /// The servers that get the settings of a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -241,7 +242,7 @@ fn check_releases(setting: &Setting, directive: &Directive, plan: &Plan) -> Resu
     let has_directive = strange_to(version.release(), directive.name).is_none();
     let name = if has_directive { setting.to_string() } else { setting.key.clone() };
     let mut others = Vec::from_iter(Version::ALL.into_iter().filter(works_in));
-    others.sort_by_key(|other| other.release().valkey != version.release().valkey);
+    others.order_by_key(|other| other.release().valkey != version.release().valkey);
     Err(error!("{version} does not have `{name}`", "{version} 没有 `{name}`").with_optional_help(
         others.first().map(|other| {
             text!(

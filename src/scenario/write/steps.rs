@@ -11,6 +11,7 @@ use engine::world::plan::Step;
 use engine::world::plan::{Action, Plan};
 use engine::world::routine::{ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule};
 use engine::world::trigger::Trigger;
+use support::Order as _;
 
 pub(super) fn write(out: &mut String, scenario: &Scenario) {
     let mut times: Vec<Dur> = scenario.plan.steps.iter().map(|step| step.at).collect();
@@ -19,7 +20,7 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
     times.sort();
     times.dedup();
     let mut steps = Vec::from_iter(&scenario.plan.steps);
-    steps.sort_by_key(|it| it.at);
+    steps.order_by_key(|it| it.at);
     let mut steps = steps.into_iter().peekable();
     for at in times {
         while let Some(first) = steps.next_if(|it| it.at == at) {

@@ -13,7 +13,7 @@ use engine::real_server::Executable;
 use lab::rows::TrialRow;
 use lab::{Bootstrap, Metric, Samples, Unit, measure, samples};
 use scenario::Scenario;
-use support::{Column, Report, Table, Tone, counted};
+use support::{Column, Order as _, Report, Table, Tone, counted};
 
 /// Times up to this many ms are mostly the work of a processor, which takes no virtual time.
 const MIN_MS: f64 = 50.0;
@@ -144,7 +144,7 @@ impl Judgement {
                 Metric::Held(_) | Metric::Violated(_) | Metric::NotViolated(_)
             )
         };
-        rows.sort_by_key(|row| !is_outcome(row));
+        rows.order_by_key(|row| !is_outcome(row));
         if rows.is_empty() {
             Judgement::Agrees
         } else {

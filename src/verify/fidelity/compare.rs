@@ -44,7 +44,7 @@ use super::recording::Recording;
 use crate::tolerance::Tolerance;
 use engine::base::tr;
 use lab::{Bootstrap, Interval, Samples, Unit, VariantSamples};
-use support::par_map;
+use support::{Order as _, par_map};
 
 /// Metrics that the recorder itself controls. They are trial parameters, not results.
 pub const PARAMETER_METRICS: [&str; 6] =
@@ -314,7 +314,7 @@ pub(super) fn compare_except(
 fn sort_rows(rows: &mut [Row]) {
     let group = |row: &Row| (row.variant.clone(), row.kind == Kind::Share, row.unit);
     let median = |row: &Row| row.recorded.median.or(row.simulated.median).unwrap_or(f64::INFINITY);
-    rows.sort_by(|a, b| {
+    rows.order_by(|a, b| {
         let by_median = median(a).total_cmp(&median(b));
         group(a).cmp(&group(b)).then(by_median).then_with(|| a.metric.cmp(&b.metric))
     });

@@ -15,6 +15,7 @@ use engine::world::plan::Action;
 use engine::world::plan::Step;
 use engine::world::{NO_HOST, World, trigger::Trigger};
 use scenario::Scenario;
+use support::Order as _;
 
 /// The events whose propagation order is varied.
 const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
@@ -95,7 +96,7 @@ fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
     let involved = [Some(e.host), event.subject(w, e)];
     let mut others = Vec::from_iter(w.node_hosts().filter_map(|host| Some((host, w.bus(host)?))));
     others.retain(|&(host, _)| host != e.host && w.hosts[host].is_active());
-    others.sort_by_key(|(_, bus)| {
+    others.order_by_key(|(_, bus)| {
         let master = w.names.owner(bus.row(bus.my_master_or_me()).id);
         (!involved.contains(&master), !bus.me().may_vote())
     });
@@ -141,7 +142,7 @@ impl Announcement {
         let mut scenario = scenario.clone();
         let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
         steps.extend(hold.into_iter().chain(release));
-        steps.sort_by_key(|step| step.at);
+        steps.order_by_key(|step| step.at);
         scenario
     }
 }

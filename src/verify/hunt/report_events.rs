@@ -9,7 +9,7 @@ use engine::redis::registry::NodeName;
 use engine::trace::{Fact, HostId, Level, LogLevel, Names as _, NodeId, log::Logger, read};
 use engine::world::World;
 use scenario::Scenario;
-use support::printable;
+use support::{Order as _, printable};
 
 /// Stands in the column of nodes for steps and violations.
 const NO_NODE: &str = "==>";
@@ -59,7 +59,7 @@ fn sorted_rows<'a>(scenario: &Scenario, run: &'a Outcome) -> Vec<TimelineRow<'a>
     // Real logs have whole milliseconds. Steps come first within one, and violations last.
     let millisecond = |at: SimTime| if w.is_real() { at.0 / 1000 * 1000 } else { at.0 };
     rows.retain(|row| row.at.0 >= millisecond(begin));
-    rows.sort_by_key(|row| millisecond(row.at));
+    rows.order_by_key(|row| millisecond(row.at));
     rows
 }
 

@@ -10,6 +10,7 @@ use super::{Tally, catch_panic, run, run_for_search, tally, wanted};
 use engine::check::invariant::{INVARIANTS, Kind};
 use engine::check::{Invariant, Violation};
 use scenario::Scenario;
+use support::Order as _;
 
 pub(crate) use super::seed::Damage;
 
@@ -209,7 +210,7 @@ impl SearchResults {
             defect.seeds = self.defects.remove(old).seeds;
         }
         self.defects.push(defect);
-        self.defects.sort_by_key(|defect| defect.is_stray);
+        self.defects.order_by_key(|defect| defect.is_stray);
     }
 
     /// Returns each way in which an invariant was violated.

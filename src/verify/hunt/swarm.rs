@@ -10,6 +10,7 @@ use engine::check::invariant::help_with_name;
 use engine::redis::rules::Version;
 use engine::redis::tools::cli::master_range;
 use engine::world::plan::{Action, Formation, Plan, Step};
+use support::Order as _;
 
 /// A kind of fault.
 #[derive(Debug)]
@@ -214,7 +215,7 @@ fn draw_stories(plan: &Plan, stories: &[&Fault], seed: u64, begin: Dur) -> Vec<S
         let at = begin + Dur::ms(generator.rng.below64(latest.max(1)));
         generator.inject(kind, at);
     }
-    generator.steps.sort_by_key(|step| step.at);
+    generator.steps.order_by_key(|step| step.at);
     generator.steps
 }
 
@@ -250,7 +251,7 @@ fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur)
         plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(MAX_LOOKUP_MS)));
     }
     drop_conflicting_power_failures(&mut steps);
-    steps.sort_by_key(|step| step.at);
+    steps.order_by_key(|step| step.at);
     steps
 }
 

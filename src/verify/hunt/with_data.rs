@@ -8,6 +8,7 @@ use engine::base::{Dur, Error, Rng};
 use engine::redis::rules::Version;
 use engine::world::plan::{Action, Step};
 use scenario::{Directives, Scenario, Setting};
+use support::Order as _;
 
 const DEPLOYMENTS: [&str; 2] = ["hunt/cluster", "hunt/sentinel"];
 const SIZES: [&str; 3] = ["data.size=20mb", "data.size=100mb", "data.size=400mb"];
@@ -34,7 +35,7 @@ pub(crate) fn scenario(seed: u64, version: Version) -> Result<Scenario, Error> {
     let end = begin + Dur::ms(rng.below64(LONGEST_FAULT.as_ms()));
     let DiskFault { fault, repair } = DiskFault::draw(name, &mut rng);
     plan.steps.extend([Step::new(begin, fault), Step::new(end, repair)]);
-    plan.steps.sort_by_key(|step| step.at);
+    plan.steps.order_by_key(|step| step.at);
     scenario.script.end = scenario.script.end.max(end + plan.recovery_time());
     Ok(scenario)
 }

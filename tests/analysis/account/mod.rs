@@ -27,16 +27,19 @@ fn built_in_scenarios_obey_the_laws() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn random_scenarios_obey_the_laws() {
     assert_all("The account obeys its laws.", &Subject::random(30), laws::violations);
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn built_in_scenarios_have_one_figure_for_each_name() {
     assert_all("All outputs have the same figures.", &Subject::built_in(110), figures::differences);
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn random_scenarios_have_one_figure_for_each_name() {
     assert_all("All outputs have the same figures.", &Subject::random(75), figures::differences);
 }

@@ -39,6 +39,7 @@ fn blame(report: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn two_outages_name_their_own_faults() {
     let steps = r#"step = [
         { at = "2s", do.kill = "n3", for = "8s" },

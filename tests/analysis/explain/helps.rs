@@ -54,6 +54,7 @@ fn help<'a>(answer: &'a Value, settings: &[&str]) -> &'a Value {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_shorter_outage_is_listed_with_the_writes_that_it_costs() {
     let file = "shorter-timeout-loses.toml";
     let changed = in_inputs("causes", &["run", file, "--set", "down-after-milliseconds=1s"]);

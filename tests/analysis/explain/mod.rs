@@ -13,6 +13,7 @@ transcripts![
     answer,
     by_command,
     causes,
+    #[ignore = "not in the sample: .ci/run rest"]
     complete_causes,
     failed_attempts,
     held_up,
@@ -22,10 +23,12 @@ transcripts![
     nothing_to_save,
     other_version,
     outages,
+    #[ignore = "not in the sample: .ci/run rest"]
     own_times,
     partitions,
     #[ignore = "slow: .ci/run long"]
     repairs,
+    #[ignore = "not in the sample: .ci/run rest"]
     rerun_reports,
     sentinel_failovers,
     sentinel_trouble,

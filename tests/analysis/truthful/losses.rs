@@ -279,6 +279,7 @@ fn a_migrated_replica_that_takes_over_before_its_sync_is_a_known_cause() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_lost_writes_of_a_few_random_runs_are_those_of_the_trace() {
     assert_rows_are_true(&Vec::from_iter((0..sweep::choose(10, 40)).map(Subject::random)), 1);
 }

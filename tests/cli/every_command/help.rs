@@ -60,6 +60,7 @@ fn check_helps(command: &clap::Command, words: &[&str], lang: &str) {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_short_help_fits_one_screen_and_the_long_one_has_every_option() {
     for lang in ["en", "zh"] {
         check_helps(&slotscope::internal::command(), &[], lang);

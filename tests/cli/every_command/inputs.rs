@@ -70,6 +70,7 @@ fn assert_kept(folder: &TempDir, command: &mut Command) {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn no_output_replaces_an_input() {
     let folder = folder_with_inputs();
     for line in COMMANDS {

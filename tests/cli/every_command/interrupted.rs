@@ -44,6 +44,7 @@ fn ctrl_c_does_not_wait_for_a_trial() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn ctrl_c_leaves_no_part_of_a_recording() {
     let dir = TempDir::new().expect("a folder");
     let words = ["export", "failover", "--set", "end=1h", "--frames", "5", "--cast", "run.cast"];

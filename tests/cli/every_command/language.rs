@@ -65,6 +65,7 @@ fn refused_commands_do_not_depend_on_the_language() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn notes_in_json_are_english() {
     let dir = tempfile::tempdir().expect("a folder");
     scenario(dir.path(), "s", REFUSED_COMMANDS);

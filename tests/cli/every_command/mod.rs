@@ -26,7 +26,19 @@ use std::path::{Path, PathBuf};
 use crate::support::program::{Output, output, program};
 use crate::support::transcript::transcripts;
 
-transcripts![floods, guesses, ignored, logs, names, positions, unused];
+transcripts![
+    floods,
+    #[ignore = "not in the sample: .ci/run rest"]
+    guesses,
+    #[ignore = "not in the sample: .ci/run rest"]
+    ignored,
+    logs,
+    #[ignore = "not in the sample: .ci/run rest"]
+    names,
+    #[ignore = "not in the sample: .ci/run rest"]
+    positions,
+    unused,
+];
 
 fn run_in(dir: &Path, line: &str) -> Output {
     let words = shlex::split(line).expect("balanced quotes");

@@ -191,11 +191,13 @@ fn every_option_with_a_path_is_an_input_or_a_tested_output() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn derived_outputs_keep_a_scenario_a_log_and_a_configuration() {
     assert_keep_users_files(DERIVED);
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn saved_work_keeps_a_scenario_a_log_and_a_configuration() {
     assert_keep_users_files(USERS_WORK);
 }

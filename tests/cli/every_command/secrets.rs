@@ -320,6 +320,7 @@ fn a_folder_with_true_passwords_resumes() {
 
 #[test]
 #[cfg(unix)]
+#[ignore = "not in the sample: .ci/run rest"]
 fn only_their_owner_can_read_the_files_for_real_servers() {
     use std::os::unix::fs::PermissionsExt as _;
     let dir = inputs();
@@ -339,6 +340,7 @@ const NODE: &str = "1111111111111111111111111111111111111111 10.0.0.1:7000@17000
                     connected 0-16383";
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn no_message_quotes_the_password_in_a_pasted_command() {
     let dir = tempfile::tempdir().expect("a folder");
     let damaged_node = NODE.replace("0 0 1", "0 x 1");

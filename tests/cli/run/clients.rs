@@ -31,6 +31,7 @@ fn applications_write_to_every_kind_of_deployment() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn applications_follow_a_new_master() {
     let master_dies = "step = [{ at = '2s', do.kill = 'n1' }]";
     let sentinel_and_master_die = r#"step = [
@@ -76,6 +77,7 @@ fn gap_s(deployment: &str, settings: &str, steps: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn every_library_finds_the_successor_of_a_killed_master_through_the_remaining_sentinels() {
     let deployment = "
         replication.replicas = 2

@@ -31,7 +31,9 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     no_successor,
     not_formed,
+    #[ignore = "not in the sample: .ci/run rest"]
     one_address,
+    #[ignore = "not in the sample: .ci/run rest"]
     operations,
     outage_reports,
     replication_reports,

@@ -20,6 +20,7 @@ fn seconds(line: &str) -> Vec<(u64, Option<u64>)> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_second_fault_of_a_master_does_not_restart_the_clock() {
     assert_eq!(seconds("run hang-then-kill.toml"), [(5, Some(26))]);
 }

@@ -63,6 +63,7 @@ fn a_host_with_an_invisible_character_is_the_same_host() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_host_maps_from_chinese_and_western_keyboards() {
     let clean = with_hosts(HOSTS).out;
     let windows_1252 = [HOSTS.trim_end_matches("h1\n").as_bytes(), b"h1\xa0\n"].concat();

@@ -204,6 +204,7 @@ fn reads_or_names_lookalikes_in_tables_of_nodes() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_or_names_lookalikes_in_replies_of_sentinels() {
     for text in [
         include_str!("../../fixtures/inputs/what-if/two-machines.txt"),

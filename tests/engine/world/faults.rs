@@ -301,6 +301,7 @@ fn check_random_faults(seed: u64) -> BTreeSet<Kind> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn links_and_hosts_are_as_the_faults_in_force_prescribe() {
     let seeds = 1..=sweep::choose(24, 2000);
     let drawn: BTreeSet<Kind> = seeds.into_par_iter().flat_map(check_random_faults).collect();

@@ -125,6 +125,7 @@ fn another_process_gives_the_same_run() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reports_do_not_depend_on_the_number_of_threads() {
     let files = ["scenarios/cluster/chapter-cluster.toml", "scenarios/oracle/S4.toml"];
     for file in sweep::every(2, files) {

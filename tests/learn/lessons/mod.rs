@@ -16,7 +16,13 @@ use crate::support::transcript::transcripts;
 use scenario::{Answer, Lesson, Scenario, Truth};
 use testkit::sweep;
 
-transcripts![learn, list, replay];
+transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
+    learn,
+    #[ignore = "not in the sample: .ci/run rest"]
+    list,
+    replay,
+];
 
 /// A lesson and the answers that its run gives.
 pub struct AnsweredLesson {

@@ -306,6 +306,7 @@ fn requests_read_only_the_files_of_the_named_scenario() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_browser_gets_the_address_that_is_printed() {
     for (variable, arguments) in [
         ("./my browser", ""),

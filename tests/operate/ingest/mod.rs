@@ -31,6 +31,7 @@ transcripts![
     disks,
     lost_data,
     mistakes,
+    #[ignore = "not in the sample: .ci/run rest"]
     periods,
     sentinel_causes,
     sentinel_evidence,
@@ -41,7 +42,7 @@ transcripts![
     sources,
     starts,
     syncs,
-    together
+    together,
 ];
 
 /// Logs have whole milliseconds, and the recorder's clock differs slightly.

@@ -25,11 +25,13 @@ transcripts![
     incomplete,
     kubernetes,
     left_out,
+    #[ignore = "not in the sample: .ci/run rest"]
     mixed_versions,
     options,
     #[ignore = "slow: .ci/run long"]
     rejected_lines,
-    wrong_values
+    #[ignore = "not in the sample: .ci/run rest"]
+    wrong_values,
 ];
 
 fn run_in(dir: &Path, command: &str) -> Output {

@@ -20,6 +20,7 @@ pub fn text_of(path: &str) -> String {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn lists_every_scenario_under_a_name_that_finds_it() {
     let listing = run_with(&[], "scenarios -v").out;
     let names = listing.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());

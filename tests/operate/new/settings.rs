@@ -44,6 +44,7 @@ fn the_starters_are_what_new_writes() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn changing_a_file_gives_the_plan_of_a_file_with_those_values() {
     for seed in 0..100 {
         let mut rng = Rng::named(seed, "options of new");

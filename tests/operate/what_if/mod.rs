@@ -20,13 +20,16 @@ use crate::support::program::{Output, interrupt, program, single_spaced};
 use crate::support::transcript::transcripts;
 
 transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
     drills,
     hosts,
     incomplete,
     #[ignore = "slow: .ci/run long"]
     known_trouble,
+    #[ignore = "not in the sample: .ci/run rest"]
     lost_master,
     mistakes,
+    #[ignore = "not in the sample: .ci/run rest"]
     mixed_versions,
     moves,
     #[ignore = "slow: .ci/run long"]
@@ -37,9 +40,12 @@ transcripts![
     partial_sentinels,
     partial_slots,
     pastes,
+    #[ignore = "not in the sample: .ci/run rest"]
     permissions,
+    #[ignore = "not in the sample: .ci/run rest"]
     readiness,
     refusals,
+    #[ignore = "not in the sample: .ci/run rest"]
     roles,
     #[ignore = "slow: .ci/run long"]
     scenarios,
@@ -49,7 +55,7 @@ transcripts![
     #[ignore = "slow: .ci/run slow"]
     few_masters,
     #[ignore = "slow: .ci/run slow"]
-    other_data
+    other_data,
 ];
 
 /// Three masters and their replicas, each on its own host.

@@ -143,6 +143,7 @@ fn assert_is_only_reported(version: &Path, options: &str) {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn resumes_a_killed_experiment() {
     for version in versions_with("half").into_iter().filter(|it| !has_corrected_runs(it)) {
         let dir = copy_to_temp_dir(&version);
@@ -223,6 +224,7 @@ fn resumes_a_killed_review() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn repeats_a_finished_experiment_from_its_folder_alone() {
     for version in versions_with("finished") {
         let dir = copy_to_temp_dir(&version.join("finished"));

@@ -33,6 +33,7 @@ fn is_there(name: &str, now: &Fields) -> bool {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn released_fields_and_columns_still_exist() {
     let mut mistakes = Vec::new();
     for version in sweep::choose(vec![latest_version()], versions()) {

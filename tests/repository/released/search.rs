@@ -91,6 +91,7 @@ fn assert_continues(version: &Path, last_seed: u32) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_half_done_search_continues_and_keeps_its_finding() {
     for version in versions_with("half-hunt") {
         assert_continues(&version, search_of(&version).stored_seeds + 1);
@@ -107,6 +108,7 @@ fn a_half_done_search_continues_to_its_end() {
 
 /// Without time for more than one seed, the other seeds can only come from the folder.
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_half_done_search_does_not_start_again() {
     for version in versions_with("half-hunt") {
         let dir = copy_to_temp_dir(&version);

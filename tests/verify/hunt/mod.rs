@@ -60,6 +60,7 @@ fn files() -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn written_scenarios_give_the_same_run() {
     for file in sweep::every(8, files()) {
         let name = file.display().to_string();

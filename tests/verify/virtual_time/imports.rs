@@ -88,6 +88,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_model_ends_each_import_as_its_version_does() {
     for Case { version, story, report } in cases() {
         unwrapped(story.holds_on_the_model(version)).has(report);

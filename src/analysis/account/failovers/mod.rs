@@ -21,6 +21,7 @@ use std::sync::Arc;
 
 use engine::base::SimTime;
 use engine::trace::HostId;
+use support::Order as _;
 
 pub use absence::Absence;
 pub use attempt::{Answer, AttemptEnd, AttemptRecord, VoteRecord};
@@ -70,7 +71,7 @@ impl Failovers {
     /// Returns the failovers that have a winner, in the order of their promotions.
     pub fn won(&self) -> Vec<&FailoverRecord> {
         let mut won = Vec::from_iter(self.records.iter().map(Arc::as_ref).filter(|it| it.is_won()));
-        won.sort_by_key(|record| record.milestones.promoted);
+        won.order_by_key(|record| record.milestones.promoted);
         won
     }
 

@@ -12,6 +12,7 @@ use engine::redis::bus::nodes_conf::flags_text;
 use engine::trace::{HostId, NodeId};
 use engine::world::World;
 use slot::SLOTS;
+use support::Order as _;
 
 /// Looks at the lost masters first, then at the suspected ones, and then at slots without an owner.
 pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
@@ -71,7 +72,7 @@ fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Opt
     let mut opinions =
         Vec::from_iter(others().filter_map(|(node, bus)| Some((node, row(bus, id)?))));
     // The gravest opinion counts, preferably of a node on the side of the majority.
-    opinions.sort_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()));
+    opinions.order_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()));
     let &(witness, row) =
         opinions.iter().find(|(node, _)| !is_outnumbered(w, *node)).or(opinions.first())?;
     let gate = if row.failed() {

@@ -10,6 +10,7 @@ use engine::redis::sentinel::Sentinel;
 use engine::redis::sentinel::state::GroupId;
 use engine::trace::HostId;
 use engine::world::World;
+use support::Order as _;
 
 /// Servers that are or were linked by replication. They should have exactly one master.
 pub(super) struct ReplicationSet {
@@ -55,7 +56,7 @@ impl ReplicationSet {
             sets.push(ReplicationSet { servers: Vec::from_iter(members), group, sentinels });
         }
         sets.retain(|set| !set.servers.is_empty());
-        sets.sort_by_key(|set| set.servers[0]);
+        sets.order_by_key(|set| set.servers[0]);
         sets
     }
 

@@ -7,6 +7,7 @@ use crate::explain::recap::Recap;
 use engine::redis::registry::Registry;
 use engine::trace::Trace;
 use engine::world::plan::Plan;
+use support::Order as _;
 
 /// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
 /// events up to `Level::Notice`.
@@ -24,7 +25,7 @@ pub fn analyse(run: TracedRun<'_>, failovers: &Failovers) -> Vec<(Attempt, Recap
             all.push((view.attempt(&recap), recap));
         }
     }
-    all.sort_by_key(|(attempt, _)| attempt.began);
+    all.order_by_key(|(attempt, _)| attempt.began);
     all
 }
 

@@ -5,6 +5,7 @@ use crate::account::failovers::sentinel::{Timer, TimerRun};
 use engine::base::tr;
 use engine::redis::registry::Registry;
 use engine::trace::sentinel::Watched;
+use support::Order as _;
 
 /// Returns the timers in words, ordered by start time.
 pub(super) fn clocks(timers: &[TimerRun], names: &Registry) -> Vec<Clock> {
@@ -19,7 +20,7 @@ pub(super) fn clocks(timers: &[TimerRun], names: &Registry) -> Vec<Clock> {
             what: timer.effect(names),
         });
     }
-    clocks.sort_by_key(|clock| (clock.from, clock.host, clock.name));
+    clocks.order_by_key(|clock| (clock.from, clock.host, clock.name));
     clocks
 }
 

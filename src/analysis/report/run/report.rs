@@ -16,7 +16,7 @@ use engine::trace::MODEL;
 use engine::world::probe::health::Overall;
 use engine::world::{World, unsimulated};
 use scenario::{MixedCluster, Scenario};
-use support::{DEFAULT_WIDTH, Detail, Report, Table, Tone, abbreviated_names, counted};
+use support::{DEFAULT_WIDTH, Detail, Order as _, Report, Table, Tone, abbreviated_names, counted};
 
 /// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
@@ -272,7 +272,7 @@ impl RunReport<'_> {
         let mut recaps: Vec<_> =
             self.summary.failovers.iter().chain(&self.summary.attempts).collect();
         if recaps.len() > MAX_FAILOVERS {
-            recaps.sort_by_key(|recap| std::cmp::Reverse(recap.duration()));
+            recaps.order_by_key(|recap| std::cmp::Reverse(recap.duration()));
             report.heading(tr!(
                 "The {MAX_FAILOVERS} slowest of {} failovers:",
                 "{} 次故障转移中最慢的 {MAX_FAILOVERS} 次：",

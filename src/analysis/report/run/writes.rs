@@ -7,7 +7,7 @@ use engine::base::{Dur, Localized, localized, tr};
 use engine::check::Ledger;
 use engine::check::recovery::{Recovery, recovery};
 use engine::world::World;
-use support::{Column, Report, Table, counted, grouped};
+use support::{Column, Order as _, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
 const MAX_CLIENTS: usize = 3;
@@ -121,7 +121,7 @@ impl Writes {
         let is_capped = !report.is_verbose() && clients.len() > MAX_CLIENTS + 1;
         if is_capped {
             clients
-                .sort_by_key(|c| Reverse((c.ledger.lost, c.longest_gap.is_none(), c.longest_gap)));
+                .order_by_key(|c| Reverse((c.ledger.lost, c.longest_gap.is_none(), c.longest_gap)));
             clients.truncate(MAX_CLIENTS);
         }
         let counts = self.shown_columns(report);

@@ -8,7 +8,7 @@ use crate::explain::operations::{moved_slots, name, quoted, reason};
 use crate::story::Rank;
 use engine::base::{SimTime, tr};
 use engine::world::World;
-use support::counted;
+use support::{Order as _, counted};
 
 /// Longer replies are left to `-v`, unless they are errors.
 const MAX_REPLY_BYTES: usize = 20;
@@ -26,7 +26,7 @@ pub(super) fn command_lines(w: &World, operations: &Operations) -> Vec<Line> {
         }
         ends.extend(work_end_text(w, operation).map(|text| line(operation.span.to, text)));
     }
-    requests.sort_by_key(|request| request.at);
+    requests.order_by_key(|request| request.at);
     [describe_node_events(w, requests), starts, ends].concat()
 }
 

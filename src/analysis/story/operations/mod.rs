@@ -19,6 +19,7 @@ use engine::world::journal::FaultKind;
 use engine::world::plan::Action;
 use engine::world::probe::stances::Role;
 use links::describe_links;
+use support::Order as _;
 use targets::target_names;
 
 /// If a process needs longer to exit, the SIGTERM has its own line.
@@ -83,7 +84,7 @@ pub(super) fn operations(w: &World, events: &[Event], commands: &Operations) -> 
     all.extend(fault_operations(w, events));
     all.extend(delay_operations(w));
     all.extend(command_lines(w, commands));
-    all.sort_by_key(|operation| operation.at);
+    all.order_by_key(|operation| operation.at);
     all
 }
 

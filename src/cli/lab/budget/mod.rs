@@ -25,6 +25,7 @@ use lab::{
     add_missing_fault, best_candidate,
 };
 use scenario::{Directives, SUSPECT_AFTER, Setting, deployment_summary, effect, version_names};
+use support::Order as _;
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -229,7 +230,7 @@ impl BudgetReport<'_> {
 
     fn sorted(&self) -> Vec<&MeasuredCost> {
         let mut sorted: Vec<&MeasuredCost> = self.measured.iter().collect();
-        sorted.sort_by_key(|m| m.cost.timeout);
+        sorted.order_by_key(|m| m.cost.timeout);
         sorted
     }
 }

@@ -4,7 +4,7 @@ use engine::base::{Lang, listed, tr};
 use engine::redis::rules::rule;
 use engine::trace::phase::Phase;
 use lab::{Cause, Figures, KilledCase, RuleEffect, Scale, VersionRow};
-use support::{Column, Report, Table, counted, grouped};
+use support::{Column, Order as _, Report, Table, counted, grouped};
 
 /// The number of rules that are listed without `-v`.
 const LISTED_RULES: usize = 3;
@@ -81,7 +81,7 @@ fn write_reasons(case: &KilledCase, report: &mut Report) {
     let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
     if !report.is_verbose() {
         let size = |row: &VersionRow| row.change.unwrap_or_default().abs();
-        pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
+        pairs.order_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
         pairs.truncate(1);
     }
     for (before, row) in pairs {
@@ -133,7 +133,7 @@ fn write_causes(case: &KilledCase, report: &mut Report) {
     for row in &case.rows {
         causes.extend(row.significant_effects().map(|effect| (row, effect)));
     }
-    causes.sort_by(|(_, a), (_, b)| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
+    causes.order_by(|(_, a), (_, b)| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
     let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
     for (row, effect) in causes.iter().take(count) {
         let cause = &effect.cause;

@@ -3,7 +3,7 @@
 use engine::base::tr;
 use engine::redis::rules::Version;
 use lab::{KilledCase, Scale, VersionRow};
-use support::abbreviated_names;
+use support::{Order as _, abbreviated_names};
 
 /// A version and its median outage.
 #[derive(Clone, Copy)]
@@ -40,7 +40,7 @@ fn compare_medians(rows: &[VersionRow]) -> String {
         };
         medians.push(MedianOutage { version: row.version, ms });
     }
-    medians.sort_by(|a, b| a.ms.total_cmp(&b.ms));
+    medians.order_by(|a, b| a.ms.total_cmp(&b.ms));
     let (Some(&fastest), Some(&slowest)) = (medians.first(), medians.last()) else {
         return tr!("No version was measured.", "还没有测量任何版本。");
     };

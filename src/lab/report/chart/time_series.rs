@@ -8,6 +8,7 @@ use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, X_AXIS_HEIGHT, Xy, c
 use super::{Axis, Estimate, Line, Scale};
 use crate::report::charts::{GRID, INK, SOFT};
 use engine::base::tr;
+use support::Order as _;
 
 /// The height of a row of labels.
 const ROW: f64 = 22.0;
@@ -90,7 +91,7 @@ impl Panel {
     fn draw_marks(&self, canvas: &Canvas<'_, '_>, area: Area, x: &Ruler, rows: usize) {
         let mut marks =
             Vec::from_iter(self.marks.iter().filter(|mark| x.pixel_of(mark.at) < area.right));
-        marks.sort_by_key(|mark| !mark.is_fault);
+        marks.order_by_key(|mark| !mark.is_fault);
         let mut taken: Vec<Vec<Range<f64>>> = vec![Vec::new(); rows];
         for mark in marks {
             let font = Font::new(SMALL, if mark.is_fault { INK } else { SOFT });

@@ -20,6 +20,7 @@ use harms::{figures, harms, is_harm_in, row};
 pub(super) use ranking::{Ranking, TradeOff, rank};
 pub(crate) use row::{Amount, Role, Row, Side};
 pub(super) use sheet::{label, sheet, verdict_legend};
+use support::Order as _;
 
 /// The chance that equal variants get any verdict of "better" or "worse", in all rows together.
 const SIGNIFICANCE: f64 = 0.05;
@@ -92,7 +93,7 @@ fn rows_by_fault(cases: &[Case<'_>], metric: &Metric, role: Role) -> Vec<Row> {
     if role == Role::Figure {
         rows.retain(Row::has_occurred);
     }
-    rows.sort_by(|a, b| spread(b).total_cmp(&spread(a)));
+    rows.order_by(|a, b| spread(b).total_cmp(&spread(a)));
     rows
 }
 

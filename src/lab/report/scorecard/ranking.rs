@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Finding, Row, Scorecard};
+use support::Order as _;
 
 /// Which variants come out best, and why.
 pub struct Ranking<'a> {
@@ -74,7 +75,7 @@ fn rank_by<'a>(
     let first = first?;
     let sides = &first.row.sides;
     let mut best = Vec::from_iter(left);
-    best.sort_by(|&a, &b| sides[a].mean().total_cmp(&sides[b].mean()));
+    best.order_by(|&a, &b| sides[a].mean().total_cmp(&sides[b].mean()));
     let lead = first.row.excess(first.high.variant, *best.first()?).unwrap_or(first);
     Some(Ranking { best, lead })
 }

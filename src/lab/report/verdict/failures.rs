@@ -6,7 +6,7 @@ use super::{omitted_note, trials};
 use crate::metric::Metric;
 use crate::report::{rows::TrialRow, sheets::Sheet, study::Study};
 use engine::base::tr;
-use support::grouped;
+use support::{Order as _, grouped};
 
 /// Why trials failed.
 pub struct Failures {
@@ -50,7 +50,7 @@ impl Failures {
             return None;
         }
         let (kinds, mut reasons): (Vec<_>, Vec<_>) = by_reason.into_iter().unzip();
-        reasons.sort_by_key(|reason| std::cmp::Reverse(reason.count));
+        reasons.order_by_key(|reason| std::cmp::Reverse(reason.count));
         Some(Failures {
             summary: failure_summary(study, failed, &kinds),
             reasons,

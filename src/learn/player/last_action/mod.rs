@@ -12,6 +12,7 @@ use super::MAX_RERUN_NODES;
 use engine::base::{Dur, SimTime};
 use engine::trace::HostId;
 use engine::world::{World, plan::Action, time_travel::Timeline};
+use support::Order as _;
 
 /// Faults within this time count as one action, as those of `kill n1 n2` do.
 const SAME_LINE: Dur = Dur::ms(1);
@@ -37,7 +38,7 @@ impl<'a> LastAction<'a> {
         steps.retain(|(at, action)| {
             *at <= w.now() && !matches!(action, Action::Say { .. }) && counts(action)
         });
-        steps.sort_by_key(|(at, _)| *at);
+        steps.order_by_key(|(at, _)| *at);
         let (mut at, action) = steps.pop()?;
         for (earlier, other) in steps.into_iter().rev() {
             if is_command(action) || is_command(other) || at.since(earlier) > SAME_LINE {

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use engine::base::Dur;
 use scenario::Lesson;
+use support::Order as _;
 
 /// A place at which the lesson waits for the learner. The numbers are indices of its texts,
 /// questions and bugs.
@@ -79,7 +80,7 @@ fn timed_stops(lesson: &Lesson) -> Vec<TimedStop> {
         let order = if keys.at.is_some() { StopOrder::Keys } else { StopOrder::Last };
         timed.push(TimedStop { at: keys.at.unwrap_or(last), order, stop: Stop::Keys });
     }
-    timed.sort_by_key(|stop| (stop.at, stop.order));
+    timed.order_by_key(|stop| (stop.at, stop.order));
     timed
 }
 

@@ -7,6 +7,7 @@ use crate::player::ink::Ink;
 use analysis::{EventKind, FailoverEvent};
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::HostId;
+use support::Order as _;
 
 /// How long a master says for whom it has voted.
 const VOTE_SHOWN: Dur = Dur::secs(1);
@@ -33,7 +34,7 @@ impl Scene<'_> {
                 }
             }
             for events in by_host.values_mut() {
-                events.sort_by_key(|event| std::cmp::Reverse(event.id));
+                events.order_by_key(|event| std::cmp::Reverse(event.id));
             }
             by_host
         });

@@ -7,6 +7,7 @@ use crate::player::ink::Ink;
 use analysis::Request;
 use engine::base::{Dur, Id, SimTime, tr};
 use engine::trace::HostId;
+use support::Order as _;
 
 /// How long a command or a redirection stays on the stage.
 pub(super) const COMMAND_SHOWN: Dur = Dur::secs(2);
@@ -40,7 +41,7 @@ impl Scene<'_> {
         let mut recent = Vec::from_iter(requests.filter(|request| {
             request.at >= self.ago(COMMAND_SHOWN) && self.is_node(request.node.index())
         }));
-        recent.sort_by_key(|request| request.event);
+        recent.order_by_key(|request| request.event);
         recent.into_iter().rev()
     }
 

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::player::ink::Ink;
 use engine::base::tr;
-use support::width;
+use support::{Order as _, width};
 
 /// The columns between two cards, and before the name on a card.
 const GAP: usize = 3;
@@ -128,7 +128,7 @@ impl Scene<'_> {
         let groups = grouped(nodes, most, |node, detail| likeness(node, subjects, detail));
         let mut cards = Vec::from_iter(groups.iter().map(|nodes| self.stacked_card(nodes)));
         // As in a single shard, a failover moves no card.
-        cards.sort_by_key(|card| card.host);
+        cards.order_by_key(|card| card.host);
         cards
     }
 
@@ -264,7 +264,7 @@ fn stacked_shards<'a>(
         BTreeSet::from_iter(telling.map(|node| likeness(node, subjects, detail)))
     });
     let mut spare = most - groups.len();
-    groups.sort_by_key(Vec::len);
+    groups.order_by_key(Vec::len);
     let mut stacks = Vec::new();
     for group in groups {
         if group.len() - 1 <= spare {
@@ -274,7 +274,7 @@ fn stacked_shards<'a>(
             stacks.push(group);
         }
     }
-    stacks.sort_by_key(|stack| (stack.len(), stack[0][0].host));
+    stacks.order_by_key(|stack| (stack.len(), stack[0][0].host));
     stacks
 }
 

@@ -7,6 +7,7 @@ use crate::player::ink::Ink;
 use engine::base::{Id, localized, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::{Observer, Opinion, Process, Role};
+use support::Order as _;
 
 /// What the observer believes about one node.
 #[derive(Clone, Copy)]
@@ -31,7 +32,7 @@ impl Scene<'_> {
             } else if self.is_responsive(eyes) && !self.is_sentinel(eyes) {
                 actor.lines = self.voice(eyes);
                 // A box may have room for only one line.
-                actor.lines.sort_by_key(|line| (line.ink != Ink::Bad, line.ink != Ink::Warn));
+                actor.lines.order_by_key(|line| (line.ink != Ink::Bad, line.ink != Ink::Warn));
                 actor.timer = None;
             }
             if let Some(truth) = self.correction(actor.host, belief) {

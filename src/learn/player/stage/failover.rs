@@ -10,6 +10,7 @@ use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
 use engine::trace::{FailoverKind, HostId};
 use engine::world::probe::lanes::MarkKind;
+use support::Order as _;
 
 /// How long after the start of a failover the first write is looked for.
 const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
@@ -97,7 +98,7 @@ impl Scene<'_> {
         for record in self.failovers.iter().filter(|it| it.is_about(HostId::new(victim))) {
             events.extend_from_slice(record.events_between(from, to));
         }
-        events.sort_by_key(|event| event.id);
+        events.order_by_key(|event| event.id);
         events
     }
 

@@ -10,6 +10,7 @@ use engine::trace::HostId;
 use engine::world::probe::command_writes::{CommandWrite, StoredKey, keys_of, written_key};
 use scenario::Pointer;
 use slot::key_slot;
+use support::Order as _;
 
 const MAX_NAMED_KEYS: usize = 3;
 /// Only this many steps before and after the present are searched for keys.
@@ -76,7 +77,7 @@ impl Scene<'_> {
             }
         }
         let mut steps = Vec::from_iter(self.world.step_times());
-        steps.sort_by_key(|(at, _)| *at);
+        steps.order_by_key(|(at, _)| *at);
         let (past, future) = steps.split_at(steps.partition_point(|(at, _)| *at <= self.now()));
         for (_, step) in past.iter().rev().take(MAX_STEPS).chain(future.iter().take(MAX_STEPS)) {
             named.extend(keys_of(&words_of(step.action.request().unwrap_or_default())));

@@ -12,6 +12,7 @@ use engine::redis_output::{
     NodeFlags, NodeLine, ServedRange, parse_check, parse_cli, parse_nodes, parse_shards,
     parse_slots,
 };
+use support::Order as _;
 
 /// A line that the learner has typed, with its output.
 pub(super) struct Inquiry {
@@ -208,7 +209,7 @@ impl Scene<'_> {
             }
             Some(ClusterListing::Nodes) | None => self.claims_in_nodes(inquiry)?,
         };
-        claims.sort_by_key(|claim| (claim.first, claim.last));
+        claims.order_by_key(|claim| (claim.first, claim.last));
         Some(claims)
     }
 

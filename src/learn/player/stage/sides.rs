@@ -7,6 +7,7 @@ use crate::player::ink::Ink;
 use engine::base::{Id, tr};
 use engine::trace::HostId;
 use scenario::Pointer;
+use support::Order as _;
 
 /// The groups of hosts that can reach each other.
 #[derive(Clone)]
@@ -121,7 +122,7 @@ impl Scene<'_> {
         let has_majority = |side: &[usize]| {
             masters.iter().filter(|master| side.contains(master)).count() * 2 > masters.len()
         };
-        sides.sort_by_key(|side| std::cmp::Reverse((has_majority(side), side.len())));
+        sides.order_by_key(|side| std::cmp::Reverse((has_majority(side), side.len())));
         sides
     }
 }

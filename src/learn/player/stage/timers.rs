@@ -8,6 +8,7 @@ use engine::base::{Dur, Id, tr};
 use engine::trace::HostId;
 use engine::world::probe::view::Opinion;
 use engine::world::probe::waits::Silence;
+use support::Order as _;
 
 /// A PING is normally answered much sooner.
 pub(super) const PING_OVERDUE_AFTER: Dur = Dur::ms(200);
@@ -43,7 +44,7 @@ impl Scene<'_> {
     /// Returns a row for each peer of a node. If there are too many, the missed ones stay.
     pub(super) fn timer_rows(&self, node: usize, cue: &Cue) -> Option<Vec<FigureRow>> {
         let mut silences = self.silences(node);
-        silences.sort_by_key(|(_, silence)| !is_worrying(silence));
+        silences.order_by_key(|(_, silence)| !is_worrying(silence));
         let shown = silences.iter().take(MAX_TIMERS);
         let rows = Vec::from_iter(shown.map(|(peer, it)| self.timer_row(node, *peer, it, cue)));
         (!rows.is_empty()).then_some(rows)

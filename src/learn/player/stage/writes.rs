@@ -7,6 +7,7 @@ use engine::base::{Dur, Id, NodeTime, SimTime};
 use engine::check::ledger::{RequestCounts, WriteSet};
 use engine::redis::tools::clients::{App, ClientSpec, Outcome, topology};
 use engine::trace::{Fact, HostId};
+use support::Order as _;
 
 /// Enough keys to meet every master of a deployment whose arrows can be drawn.
 const SAMPLED_KEYS: usize = 300;
@@ -95,7 +96,7 @@ impl Scene<'_> {
             self.add_untraced_writes(client, from, &mut writes);
         }
         writes.retain(|write| write.at <= to);
-        writes.sort_by_key(|write| write.at);
+        writes.order_by_key(|write| write.at);
         writes
     }
 

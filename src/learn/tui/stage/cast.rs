@@ -6,6 +6,7 @@ use super::{StageCanvas, card, columns, fitting, wires::Wires};
 use crate::player::stage::{Actor, PartTitle, StageFrame};
 use crate::tui::{model::Model, theme::Ink};
 use engine::base::tr;
+use support::Order as _;
 
 /// The columns between two cards: one for a wall or a wire, and one on each side of it.
 const GUTTER: u16 = 3;
@@ -223,9 +224,9 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Vec<HostArea> {
 /// Places the clients in their order. If there are too many, those that are pointed at stay.
 fn place_clients(stage: &StageFrame, row: Rect) -> Vec<HostArea> {
     let mut clients = Vec::from_iter(&stage.clients);
-    clients.sort_by_key(|client| !client.lit);
+    clients.order_by_key(|client| !client.lit);
     clients.truncate(comfortable_count(&stage.clients, row));
-    clients.sort_by_key(|client| client.host);
+    clients.order_by_key(|client| client.host);
     let cells = cells(row, clients.len());
     seat(clients, cells)
 }

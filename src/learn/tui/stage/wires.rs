@@ -10,6 +10,7 @@ use super::route::{Board, Ground, ink};
 use super::{StageCanvas, card, columns, wall};
 use crate::player::stage::{Arrow, ArrowKind, ShownPacket, StageFrame};
 use crate::tui::theme::Ink;
+use support::Order as _;
 
 pub(super) struct Wires {
     board: Board,
@@ -42,8 +43,9 @@ impl Wires {
             arrow.kind != ArrowKind::Replication || is_subject && gap_of(arrow, cast).is_none()
         };
         let mut order = Vec::from_iter((0..arrows.len()).filter(needs_way));
-        order
-            .sort_by_key(|&index| (arrows[index].kind == ArrowKind::Heartbeat, arrows[index].kind));
+        order.order_by_key(|&index| {
+            (arrows[index].kind == ArrowKind::Heartbeat, arrows[index].kind)
+        });
         Wires { board: Board::with_routes(ground, &arrows, &order), arrows }
     }
 

@@ -20,6 +20,7 @@ use engine::base::{Dur, listed, tr};
 use engine::redis::registry::Registry;
 use engine::trace::Trace;
 use spells::{Spell, SpellEnd};
+use support::Order as _;
 use takeovers::Takeovers;
 
 /// The time within which the news of a change reaches all logs.
@@ -166,7 +167,7 @@ pub(super) fn find(sources: PeriodSources<'_>) -> Vec<Period> {
     periods.extend(groups.iter().filter_map(|spells| join(spells, sources, &takeovers)));
     // Manual failovers and their news take a moment.
     periods.retain(|period| period.lapse < Lapse::Paused || period.at_least() >= Dur::secs(1));
-    periods.sort_by_key(|period| period.from);
+    periods.order_by_key(|period| period.from);
     periods
 }
 
@@ -296,5 +297,5 @@ pub(super) fn add_to_incidents(periods: &[Period], incidents: &mut Vec<Incident>
             incidents.push(period.incident());
         }
     }
-    incidents.sort_by_key(Incident::first_time);
+    incidents.order_by_key(Incident::first_time);
 }

@@ -8,6 +8,7 @@ use crate::ingest::process::{Downtime, LoggedProcess, Reign};
 use crate::ingest::{elapsed, incident::Incident, outage::Sign, verdict::Quote};
 use engine::base::{Dur, SimTime};
 use engine::trace::HostId;
+use support::Order as _;
 
 /// Others try to reach a master every second, so they may notice its return this much later.
 pub(super) const PING_PERIOD: Dur = Dur::ms(1100);
@@ -125,7 +126,7 @@ pub(super) fn find(sources: PeriodSources<'_>, takeovers: &Takeovers<'_>) -> Vec
     // A start can take less time than logs resolve.
     let is_restart = |spell: &Spell| spell.lapse == Lapse::Stopped && spell.end == SpellEnd::Return;
     spells.retain(|spell| spell.from < spell.to || spell.from == spell.to && is_restart(spell));
-    spells.sort_by_key(|spell| spell.from);
+    spells.order_by_key(|spell| spell.from);
     spells
 }
 

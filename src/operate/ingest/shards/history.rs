@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::marks::FailedNodes;
 use crate::ingest::servers::LoggedServers;
 use engine::trace::HostId;
+use support::Order as _;
 
 /// A failover that the logs show.
 pub(in crate::ingest) struct Succession {
@@ -40,7 +41,7 @@ impl FailoverHistory {
         let mut successions = Vec::from_iter(&self.successions);
         // Epochs order the failovers even if the clocks differ.
         if successions.iter().all(|succession| succession.epoch.is_some()) {
-            successions.sort_by_key(|succession| succession.epoch);
+            successions.order_by_key(|succession| succession.epoch);
         }
         let mut shards: BTreeMap<HostId, LoggedShard<'_>> = BTreeMap::new();
         let mut shard_of: BTreeMap<HostId, HostId> = BTreeMap::new();

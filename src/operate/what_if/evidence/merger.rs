@@ -6,6 +6,7 @@ use super::permissions::Permissions;
 use super::records::NumberedRecord;
 use super::{Address, Complaint, Fields, RecordFlag, Silence, Witness};
 use engine::redis_output::NodeName;
+use support::Order as _;
 use support::paste::{Question, View};
 
 /// What a prompt says about the process that replied. The default says nothing.
@@ -174,7 +175,7 @@ impl WitnessMerger {
         for MergedWitness { mut witness, sources, .. } in self.entries {
             let mut addresses: Vec<Address> =
                 sources.into_iter().filter_map(|s| s.address).collect();
-            addresses.sort_by_key(|address| (address.is_loopback(), !address.is_remote_ip()));
+            addresses.order_by_key(|address| (address.is_loopback(), !address.is_remote_ip()));
             witness.address = addresses.into_iter().next();
             if !witness.has_replied() && witness.silence.is_none() {
                 witness.silence = witness.refusals.values().next().cloned().map(Silence::Error);

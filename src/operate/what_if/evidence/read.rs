@@ -10,11 +10,11 @@ use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use engine::base::{Error, error};
 use engine::params::blank_secrets;
 use engine::redis_output::{NodesText, check_limits};
-use support::lookalike;
 use support::paste::{
     CliLogin, Exchange, Kind, KubernetesFile, LeftOut, Pasted, Question, Transcript, Views,
     errors_without_nodes, has_nodes, kind, wrong_kind,
 };
+use support::{Order as _, lookalike};
 
 /// A line with its number.
 pub(super) type NumberedLine<'a> = (usize, &'a str);
@@ -109,7 +109,7 @@ fn read<'a>(name: &'a str, text: &'a str) -> Result<Reading<'a>, Vec<Error>> {
     }
     unused.sort_unstable();
     complaints.extend(complaints_in(pasted, &unused));
-    complaints.sort_by_key(|complaint| complaint.line);
+    complaints.order_by_key(|complaint| complaint.line);
     // Only the prompts tell whose INFO or settings follow, so they have not been ignored.
     let has_fields = |witness: &Witness| witness.address.is_some() && !witness.fields.is_empty();
     let left_out = if prompts > 1 && witnesses.iter().any(has_fields) {

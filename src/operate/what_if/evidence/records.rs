@@ -16,6 +16,7 @@ use super::Fields;
 use engine::base::{Bilingual, Error, text};
 use engine::params::blank_secrets;
 use engine::redis_output::{Form, ListKind, Token, Tokens};
+use support::Order as _;
 use support::lookalike::plain;
 use support::paste::{Kind, join_lines, kind};
 
@@ -225,7 +226,7 @@ impl PairReader {
                 self.is_open = false;
                 // JSON fields can come in any order, but a record must start with `name`.
                 if let Some(start) = self.object_start.take() {
-                    self.pairs[start..].sort_by_key(|pair| pair.key != FIRST);
+                    self.pairs[start..].order_by_key(|pair| pair.key != FIRST);
                 }
             }
         }

@@ -7,6 +7,7 @@ use crate::what_if::rearrange::{Change, USUAL_PRIORITY};
 use crate::what_if::sentinels::{Part, Process, Watch};
 use engine::base::Id as _;
 use engine::trace::HostId;
+use support::Order as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
@@ -95,7 +96,7 @@ impl Participants {
                 all.push(Participant { origin, process });
             }
         }
-        all.sort_by_key(|it| (it.is_sentinel(), it.process.part != Part::Master));
+        all.order_by_key(|it| (it.is_sentinel(), it.process.part != Part::Master));
         Participants(all)
     }
 

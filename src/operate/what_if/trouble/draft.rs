@@ -15,7 +15,7 @@ use engine::redis::rules::Version;
 use scenario::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Sentinels, Settings};
 use slot::SlotSet;
 use support::paste::without_notes;
-use support::{abbreviated_names, sentence};
+use support::{Order as _, abbreviated_names, sentence};
 
 const PRIORITY: &str = "replica-priority";
 const NO_FAILOVER: &str = "cluster-replica-no-failover";
@@ -82,7 +82,7 @@ impl Deployment {
     /// Returns the masters, their working replicas, and all sentinels.
     fn draft(&self) -> Draft {
         let mut masters = self.masters();
-        masters.sort_by_key(|&master| self.nodes[master].claims.iter().next());
+        masters.order_by_key(|&master| self.nodes[master].claims.iter().next());
         let mut servers = Vec::from_iter(masters.iter().map(|&master| (&self.nodes[master], None)));
         let mut left_out = Vec::new();
         for node in self.nodes.iter().filter(|node| !node.is_sentinel() && !node.heads_shard()) {

@@ -6,7 +6,7 @@ use super::symptom::Symptom;
 use super::table::roughly;
 use crate::what_if::evidence::Role;
 use engine::base::tr;
-use support::grouped;
+use support::{Order as _, grouped};
 
 pub(super) struct ProcessRow<'a> {
     pub name: &'a str,
@@ -57,7 +57,7 @@ impl ProcessState<'_> {
 /// Returns a row for each process, shard by shard.
 pub(super) fn rows(deployment: &Deployment) -> Vec<ProcessRow<'_>> {
     let mut order = deployment.indices_where(|node| node.presence != Presence::Gone);
-    order.sort_by_key(|&i| {
+    order.order_by_key(|&i| {
         let node = &deployment.nodes[i];
         (node.is_sentinel(), node.master.unwrap_or(i), node.master.is_some())
     });

@@ -4,7 +4,7 @@ use super::deployment::Deployment;
 use super::node::ObservedNode;
 use crate::what_if::evidence::{Asked, questions};
 use engine::base::tr;
-use support::{Report, Tone, shell_quote};
+use support::{Order as _, Report, Tone, shell_quote};
 
 /// Prints a prompt and the reply, as [`crate::what_if::evidence`] reads them.
 const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
@@ -100,7 +100,7 @@ fn entry_point(deployment: &Deployment) -> Option<String> {
     let mut nodes: Vec<&ObservedNode> =
         deployment.nodes.iter().filter(|node| node.is_running()).collect();
     nodes.retain(|node| node.is_sentinel() != deployment.is_cluster());
-    nodes.sort_by_key(|node| !node.is_witness);
+    nodes.order_by_key(|node| !node.is_witness);
     nodes.into_iter().find_map(address)
 }
 

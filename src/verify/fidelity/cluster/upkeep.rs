@@ -9,6 +9,7 @@ use super::{Recorder, WAIT_LIMIT_MS, is_win, round1};
 use crate::fidelity::script::{Script as _, median};
 use engine::base::Dur;
 use engine::trace::{Fact, HostId};
+use support::Order as _;
 
 /// When the script saw a restarted node report `ok`, and then the whole cluster stable.
 struct Comeback {
@@ -93,7 +94,7 @@ impl Recorder<'_> {
 
     fn choose_master_with_one_replica(&self) -> HostId {
         let mut masters = self.masters.clone();
-        masters.sort_by_key(|&master| self.name(master));
+        masters.order_by_key(|&master| self.name(master));
         masters.retain(|&master| self.replicas_of(master).len() == 1);
         masters[(self.turn % masters.len() as u64) as usize]
     }
@@ -139,7 +140,7 @@ impl Recorder<'_> {
         }
         self.sleep_ms(1000.0);
         let mut order = self.nodes.clone();
-        order.sort_by_key(|node| (self.masters.contains(node), *node));
+        order.order_by_key(|node| (self.masters.contains(node), *node));
         if variant == "masters-first" {
             order.reverse();
         }

@@ -9,6 +9,7 @@ use engine::trace::{
 use engine::world::World;
 use lab::round1;
 use operate::Line;
+use support::Order as _;
 
 /// Lines that contain any of these strings are dropped.
 const NOISE: [&str; 6] = [
@@ -50,7 +51,7 @@ pub fn events(w: &World, t0: f64) -> Vec<Line> {
         }
         all.extend(lines);
     }
-    all.sort_by(|a, b| a.ms.total_cmp(&b.ms));
+    all.order_by(|a, b| a.ms.total_cmp(&b.ms));
     all
 }
 

@@ -8,7 +8,7 @@ use lab::rows::TrialRow;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
-use support::{Job, try_par_map};
+use support::{Job, Order as _, try_par_map};
 
 /// With fewer failed trials than this, the others are always tried.
 const MIN_FAILURES: usize = 3;
@@ -87,7 +87,7 @@ pub fn run_real_trials(
     let RealTrials { finished, errors, has_given_up, .. } =
         trials.into_inner().unwrap_or_else(PoisonError::into_inner);
     rows.extend(finished);
-    rows.sort_by_key(|r| r.trial);
+    rows.order_by_key(|r| r.trial);
     let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
     if has_given_up || all_failed {
         Error::check_all(errors.clone())?;

@@ -20,8 +20,8 @@ use engine::world::World;
 use engine::world::plan::{Action, Formation, Plan, Start};
 use lab::rows::TrialRow;
 use operate::Log;
-use support::Ports;
 use support::process::Signal;
+use support::{Order as _, Ports};
 
 /// The variant name shared by all of these trials.
 const VARIANT: &str = "trials";
@@ -74,7 +74,7 @@ fn timed_steps(plan: &Plan, formed: u64, rng: &mut Rng) -> Vec<TimedAction> {
         }
         actions.push(TimedAction { clock, action: step.action.clone() });
     }
-    actions.sort_by_key(|action| action.clock);
+    actions.order_by_key(|action| action.clock);
     actions
 }
 
@@ -211,7 +211,7 @@ impl RealTrial<'_> {
         let formed = Instant::now();
         let moment = |at: Dur| formed + Duration::from_micros(at.0);
         let mut steps: Vec<_> = self.plan.steps.iter().filter(|s| !is_talk(&s.action)).collect();
-        steps.sort_by_key(|s| s.at);
+        steps.order_by_key(|s| s.at);
         for step in steps {
             sleep_until(moment(step.at), self.stop)?;
             let clock = clock();

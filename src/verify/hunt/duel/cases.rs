@@ -8,7 +8,7 @@ use crate::hunt::{Hunt, catch_panic, run_for_search};
 use engine::base::Error;
 use engine::trace::happening::HAPPENINGS;
 use scenario::{Directives, Scenario, Setting};
-use support::par_map;
+use support::{Order as _, par_map};
 
 /// The scenarios that have shown a defect. Their expectations describe it, and are left out.
 const REGRESSIONS: &str = "regressions/";
@@ -50,7 +50,7 @@ pub(super) fn most_promising(hunt: &Hunt, seeds: &[u64], count: usize) -> Vec<u6
         let rarity: f64 = run.iter().map(|transition| 1.0 / f64::from(frequency[transition])).sum();
         ranked.push((seed, rarity));
     }
-    ranked.sort_by(|(_, a), (_, b)| b.total_cmp(a));
+    ranked.order_by(|(_, a), (_, b)| b.total_cmp(a));
     let mut chosen = Vec::from_iter(ranked.into_iter().take(count).map(|(seed, _)| seed));
     chosen.sort_unstable();
     chosen

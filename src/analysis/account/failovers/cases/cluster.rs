@@ -6,6 +6,7 @@ use super::{Cases, Doubt};
 use crate::account::failovers::story::{TraceStory, failed_node};
 use crate::account::failovers::{EventKind, FailoverEvent, Server};
 use engine::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId};
+use support::Order as _;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::account::failovers) struct ClusterSorter {
@@ -134,7 +135,7 @@ impl Sorting<'_> {
         if let Some(earlier) = self.sorter.unassigned.remove(&replica) {
             let events = &mut self.cases.all[index].events;
             events.extend(earlier);
-            events.sort_by_key(|event| event.id);
+            events.order_by_key(|event| event.id);
         }
     }
 
@@ -284,6 +285,6 @@ impl Sorting<'_> {
         old.settled = None;
         let events = &mut self.cases.all[to].events;
         events.extend(moved);
-        events.sort_by_key(|event| event.id);
+        events.order_by_key(|event| event.id);
     }
 }

@@ -10,6 +10,7 @@ use engine::base::SimTime;
 use engine::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, Eligible, SentinelThought};
 use engine::trace::{Event, Fact, FactId, HostId};
+use support::Order as _;
 
 /// The context needed to analyse one failover attempt.
 pub(super) struct AttemptContext<'a> {
@@ -153,7 +154,7 @@ pub(super) fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {
             && **group == *cx.group
         {
             let mut all = replicas.clone();
-            all.sort_by_key(|replica| (Some(replica.at) != cx.promoted, replica.unfit.is_some()));
+            all.order_by_key(|replica| (Some(replica.at) != cx.promoted, replica.unfit.is_some()));
             return all;
         }
     }

@@ -7,6 +7,7 @@ use engine::base::{Dur, SimTime};
 use engine::trace::sentinel::{Kind, Place, SentinelEvent, Watched};
 use engine::trace::thought::{DownWhy, SentinelThought};
 use engine::trace::{Event, HostId};
+use support::Order as _;
 
 /// A sentinel has marked the master as down (SDOWN).
 #[derive(Clone, Copy)]
@@ -55,7 +56,7 @@ pub(super) fn suspicions(
         }
         out.extend(earliest);
     }
-    out.sort_by_key(|suspicion| suspicion.at);
+    out.order_by_key(|suspicion| suspicion.at);
     out
 }
 

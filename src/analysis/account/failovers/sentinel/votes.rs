@@ -6,13 +6,14 @@ use engine::base::SimTime;
 use engine::trace::sentinel::{Detail, Kind, SentinelNote};
 use engine::trace::{Event, Fact, HostId, Names, thought::SentinelThought};
 use engine::world::plan::NodeSpec;
+use support::Order as _;
 
 /// Returns the votes of all sentinels that monitor the group, starting with the candidate.
 pub(super) fn collect_votes(cx: &AttemptContext<'_>) -> Vec<VoteRecord> {
     let voters =
         cx.story.plan.nodes.iter().enumerate().filter(|(_, n)| monitors_group(n, cx.group));
     let mut out: Vec<VoteRecord> = voters.map(|(i, _)| vote_of(cx, HostId(i as u32))).collect();
-    out.sort_by_key(|v| (v.voter != cx.by, v.at.is_none(), v.at, v.voter));
+    out.order_by_key(|v| (v.voter != cx.by, v.at.is_none(), v.at, v.voter));
     out
 }
 

@@ -16,6 +16,7 @@ use engine::trace::sentinel::Place;
 use engine::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use engine::world::plan::Plan;
 pub(super) use index::StoryIndex;
+use support::Order as _;
 
 const SHORT_ID_LEN: usize = 8;
 const DEFAULT_NODE_TIMEOUT_MS: u64 = 15_000;
@@ -207,7 +208,7 @@ impl<'a> TraceStory<'a> {
     /// Returns the sentinels that are in TILT mode, in the order in which they entered it.
     pub fn in_tilt(self, at: SimTime) -> Vec<HostId> {
         let mut sentinels = Vec::from_iter(self.index.in_tilt.members(at));
-        sentinels.sort_by_key(|&sentinel| self.index.in_tilt.joined(sentinel, at));
+        sentinels.order_by_key(|&sentinel| self.index.in_tilt.joined(sentinel, at));
         sentinels
     }
 

@@ -6,6 +6,7 @@ use crate::player::totals::LostWrites;
 use engine::base::{Dur, Id, SimTime};
 use engine::check::ledger::{ClientSample, ClientState, RequestCounts, WriteSet};
 use engine::trace::HostId;
+use support::Order as _;
 
 /// Failures with at most this time between them are one episode.
 const MAX_GAP: Dur = Dur::secs(2);
@@ -209,7 +210,7 @@ fn add_waits(samples: &[ClientSample], window: TimeRange, waits: &mut Vec<Episod
 
 /// Joins the waits that touch each other. One for another node begins where the earlier one ends.
 fn join_waits(mut waits: Vec<Episode>) -> Vec<Episode> {
-    waits.sort_by_key(|wait| wait.time.from);
+    waits.order_by_key(|wait| wait.time.from);
     let mut joined: Vec<Episode> = Vec::new();
     for wait in waits {
         let Some(last) = joined.last_mut().filter(|last| wait.time.from <= last.time.to) else {
@@ -236,7 +237,7 @@ fn join_harms(
     mut harms: Vec<HarmOverTime>,
     is_unbroken: impl Fn(TimeRange) -> bool,
 ) -> Vec<HarmOverTime> {
-    harms.sort_by_key(|(time, _)| time.from);
+    harms.order_by_key(|(time, _)| time.from);
     let mut joined: Vec<HarmOverTime> = Vec::new();
     for (time, harm) in harms {
         match joined.last_mut() {
@@ -267,5 +268,5 @@ fn add_uncovered_waits(episodes: &mut Vec<Episode>, waits: &[Episode]) {
         parts.push(Episode { time: TimeRange { from, ..wait.time }, ..*wait });
     }
     episodes.extend(parts.into_iter().filter(|it| it.time.to >= it.time.from + super::MIN_CALM));
-    episodes.sort_by_key(|episode| episode.time.from);
+    episodes.order_by_key(|episode| episode.time.from);
 }

@@ -9,7 +9,7 @@ use engine::base::{Id, Localized, localized, tr};
 use engine::redis::bus::Bus;
 use engine::trace::HostId;
 use engine::world::probe::view::{Opinion, Process};
-use support::width;
+use support::{Order as _, width};
 
 /// With more nodes, those in the same trouble share a column.
 const MAX_SUBJECTS: usize = 12;
@@ -64,7 +64,7 @@ impl Scene<'_> {
             groups.entry(answers.collect()).or_default().push(index);
         }
         let mut groups = Vec::from_iter(groups.into_values());
-        groups.sort_by_key(|group| (!self.is_sentinel(believers[group[0]]), group[0]));
+        groups.order_by_key(|group| (!self.is_sentinel(believers[group[0]]), group[0]));
 
         let mut truth = vec![cell(tr!("in truth", "实际"), Ink::Strong)];
         truth.extend(questions.iter().map(|it| vec![it.truth.clone()]));

@@ -9,7 +9,7 @@ use crate::player::stage::{Cue, Phrase, Scene, Span};
 use crate::player::{ink::Ink, totals::LostWrites};
 use engine::base::{Id, SimTime, tr};
 use engine::trace::{Event, Fact};
-use support::grouped;
+use support::{Order as _, grouped};
 
 /// A row of the list, as far as it has happened.
 #[derive(Clone, Copy)]
@@ -124,7 +124,7 @@ impl Scene<'_> {
                 entries.push(entry);
             }
         }
-        entries.sort_by_key(|entry| entry.at);
+        entries.order_by_key(|entry| entry.at);
         entries
     }
 

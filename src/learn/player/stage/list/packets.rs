@@ -15,7 +15,7 @@ use engine::trace::NodeId;
 use engine::world::probe::tap::Tapped;
 use engine::world::probe::view::Opinion;
 use scenario::MainFigure;
-use support::printable;
+use support::{Order as _, printable};
 
 /// Spreads the ids of packets that were sent at the same time.
 const ID_SPREAD: u32 = 64;
@@ -182,7 +182,7 @@ impl<'a> Scene<'a> {
     fn gossip_of(&self, packet: &Packet) -> Vec<Span> {
         let mut spans = Vec::new();
         let mut entries = Vec::from_iter(packet.gossip());
-        entries.sort_by_key(|entry| !entry.is_failing());
+        entries.order_by_key(|entry| !entry.is_failing());
         for entry in entries {
             let opinion = match entry.flags {
                 flags if flags.contains(Flags::FAIL) => Opinion::Failed,

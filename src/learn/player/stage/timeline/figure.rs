@@ -15,6 +15,7 @@ use engine::base::{Dur, SimTime, tr};
 use engine::service::MIN_OUTAGE;
 use engine::trace::phase::Phase;
 use scenario::Pointer;
+use support::Order as _;
 
 /// Events of a failover that are closer share a column, like those of `kill n1 n2`.
 const SAME_INSTANT: Dur = Dur::us(10);
@@ -256,7 +257,7 @@ impl Scene<'_> {
             distances
         };
         let mut bands = layout.placed_bands();
-        bands.sort_by_key(|(band, ..)| std::cmp::Reverse(band.tone.weight()));
+        bands.order_by_key(|(band, ..)| std::cmp::Reverse(band.tone.weight()));
         // Rank 0 is the shortest form of each label.
         let labels = |rank: usize, padding: u16| {
             let mut wishes = Vec::new();

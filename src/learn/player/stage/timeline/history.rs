@@ -16,6 +16,7 @@ use engine::trace::HostId;
 use engine::world::journal::FaultKind;
 use engine::world::probe::conditions::{Condition, Conditions, Life, Start};
 use engine::world::probe::stances::{Answer, Role, Stance};
+use support::Order as _;
 
 /// Each state of a node, with the time at which it begins.
 pub(super) type History = Vec<(SimTime, State)>;
@@ -205,7 +206,7 @@ impl<'a, 's> Histories<'a, 's> {
             inputs.extend(self.victim.iter().map(|(at, state)| (*at, Input::Victim(state))));
         }
         inputs.retain(|(at, _)| at <= self.time.end());
-        inputs.sort_by_key(|(at, _)| *at);
+        inputs.order_by_key(|(at, _)| *at);
         inputs
     }
 

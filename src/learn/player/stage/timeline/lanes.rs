@@ -12,6 +12,7 @@ use crate::player::stage::{Cue, Phrase, Scene, Span, format_clock};
 use engine::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use engine::service::MIN_OUTAGE;
 use scenario::Pointer;
+use support::Order as _;
 
 /// A client's band that lasts this much longer than a fault says when that ended.
 const LONG_AFTER_HEALING: Dur = Dur::secs(1);
@@ -198,7 +199,7 @@ impl Scene<'_> {
                 groups.push(LaneGroup { part, hosts: leaving });
             }
         }
-        groups.sort_by_key(|group| (group.part, group.hosts.len() > MAX_NAMES, group.hosts[0]));
+        groups.order_by_key(|group| (group.part, group.hosts.len() > MAX_NAMES, group.hosts[0]));
         groups
     }
 

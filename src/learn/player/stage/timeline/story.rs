@@ -13,6 +13,7 @@ use engine::base::{Dur, Id, SimTime};
 use engine::service::Span;
 use engine::trace::HostId;
 use engine::trace::phase::{Milestones, Phase};
+use support::Order as _;
 
 /// The phases of an automatic failover whose first election succeeds.
 const CLUSTER_PHASES: [Phase; 4] =
@@ -143,7 +144,7 @@ impl Scene<'_> {
                 attempts.push(Attempt { victim, began, promotion: None });
             }
         }
-        attempts.sort_by_key(|attempt| (attempt.began, attempt.victim));
+        attempts.order_by_key(|attempt| (attempt.began, attempt.victim));
         attempts
     }
 

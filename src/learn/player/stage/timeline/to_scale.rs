@@ -14,6 +14,7 @@ use crate::player::stage::{Cue, Scene, Span};
 use analysis::past_marks;
 use engine::base::{Dur, Id, SimTime, tr};
 use scenario::Pointer;
+use support::Order as _;
 
 /// The axis grows by this step, so that nothing on it moves with every frame.
 const AXIS_STEP: Dur = Dur::secs(5);
@@ -133,7 +134,7 @@ impl Scene<'_> {
             }
         };
         let mut faults = if cue.is_blind { Vec::new() } else { past_marks(self.world) };
-        faults.sort_by_key(|mark| mark.is_fault);
+        faults.order_by_key(|mark| mark.is_fault);
         for mark in faults.iter().rev().filter(|it| self.formed_at() + it.at >= axis.start) {
             let command = mark.text.split(' ').next().unwrap_or_default();
             let forms = vec![format!("▼ {}", mark.text), format!("▼ {command}"), "▼".into()];

@@ -7,6 +7,7 @@ use ratatui::layout::{Position, Rect};
 use super::{Board, Route, cell_at, ink, junction, may_share_cells};
 use crate::player::stage::{Arrow, ArrowKind};
 use crate::tui::stage::{StageCanvas, columns};
+use support::Order as _;
 
 /// See [`junction`].
 const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";
@@ -16,7 +17,7 @@ impl Board {
     /// Draws the arrows with their labels.
     pub fn draw(&self, arrows: &[Arrow], canvas: &mut StageCanvas<'_>) {
         let mut ways: Vec<&Route> = self.routes.iter().collect();
-        ways.sort_by_key(|way| {
+        ways.order_by_key(|way| {
             let arrow = &arrows[way.arrow];
             (arrow.lit, arrow.kind, &arrow.label, arrow.from, !arrow.broken)
         });
@@ -81,12 +82,12 @@ impl Board {
     ) -> impl Iterator<Item = Rect> {
         let mut places = Vec::new();
         let mut straights: Vec<&[Position]> = way.cells.chunk_by(|a, b| a.y == b.y).collect();
-        straights.sort_by_key(|straight| Reverse(straight.len()));
+        straights.order_by_key(|straight| Reverse(straight.len()));
         for straight in straights.into_iter().filter(|s| s.len() >= usize::from(width) + 2) {
             let left = straight.iter().map(|at| at.x).min().unwrap_or(0) + 1;
             let last = left + straight.len() as u16 - 2 - width;
             let mut starts: Vec<u16> = (left..=last).collect();
-            starts.sort_by_key(|x| x.abs_diff((left + last) / 2));
+            starts.order_by_key(|x| x.abs_diff((left + last) / 2));
             places.extend(starts.into_iter().map(|x| Rect::new(x, straight[0].y, width, 1)));
         }
         for at in way.cells.iter().rev() {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::tables::{TableView, TableViews};
 use crate::what_if::evidence::{Address, Witness};
 use engine::redis_output::{NodeFlags, NodeName, NodesText};
+use support::Order as _;
 
 #[derive(Default)]
 pub(super) struct RosterMember<'a> {
@@ -88,7 +89,7 @@ fn listed_members<'a>(tables: &TableViews<'a>) -> Vec<RosterMember<'a>> {
 /// Prefers an address at which others reach the node, and then the one in its own table.
 fn listed_address(tables: &TableViews<'_>, id: NodeName) -> Option<Address> {
     let mut lines = Vec::from_iter(tables.lines(Some(id)));
-    lines.sort_by_key(|(view, line)| {
+    lines.order_by_key(|(view, line)| {
         (!view.gets_replies_from(line), line.flags.has(NodeFlags::MYSELF))
     });
     lines.iter().find_map(|(_, line)| Address::of_node(line))

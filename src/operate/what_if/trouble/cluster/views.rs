@@ -14,6 +14,7 @@ use engine::base::{Dur, tr};
 use engine::redis_output::{NodeFlags, NodeLine, OpenSlot};
 use engine::world::plan::Action;
 use slot::{SLOTS, SlotSet, key_slot};
+use support::Order as _;
 
 /// The most slots of one node that are reassigned or opened one by one.
 const MAX_SLOTS: usize = 16;
@@ -109,7 +110,7 @@ fn add_slot_views(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shard
     let mut has_disagreement = false;
     // An owner has to give a slot up before the others, or they learn of it again.
     let mut nodes = deployment.indices_where(|node| node.is_running() && !node.faults.is_emptied);
-    nodes.sort_by_key(|&node| !deployment.nodes[node].heads_shard());
+    nodes.order_by_key(|&node| !deployment.nodes[node].heads_shard());
     for node in nodes {
         if let Some(Some(deviations)) = beliefs.get(table_of(roster, node)) {
             has_disagreement |= reproduce_deviations(deployment, shards, node, deviations);

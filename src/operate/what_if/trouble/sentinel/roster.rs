@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::record::{gets_replies, is_rejected, is_replica};
 use crate::what_if::evidence::{Address, Evidence, Fields, RecordFlag, Witness};
 use engine::params::SENTINEL_PORT;
+use support::Order as _;
 
 /// The position of the server that was the master when all was well.
 pub(in crate::what_if::trouble) const MASTER: usize = 0;
@@ -55,7 +56,7 @@ impl<'a> SentinelRoster<'a> {
         let mut views: Vec<SentinelReplies<'_>> =
             evidence.witnesses.iter().filter_map(view).collect();
         // The master of the oldest configuration is the one that was there when all was well.
-        views.sort_by_key(|view| (is_replica(view.master, evidence), view.epoch()));
+        views.order_by_key(|view| (is_replica(view.master, evidence), view.epoch()));
         let mut addresses = listed_servers(&views, evidence)?;
         let (silent_sentinels, silent_servers) = silent_processes(&views, evidence);
         for address in silent_servers {

@@ -7,6 +7,7 @@ use crate::what_if::trouble::cluster::roster::ClusterRoster;
 use crate::what_if::trouble::cluster::tables::slots_of;
 use engine::redis_output::NodeLine;
 use slot::SlotSet;
+use support::Order as _;
 
 #[derive(Default)]
 pub(in crate::what_if::trouble::cluster) struct SettledClaims {
@@ -54,6 +55,6 @@ pub(super) fn settle(roster: &ClusterRoster<'_>) -> (Vec<ShardPlace>, SettledCla
 fn strongest_first<'a>(roster: &ClusterRoster<'a>) -> Vec<(usize, &'a NodeLine)> {
     let lines = (0..roster.members.len()).filter_map(|node| Some((node, roster.best_line(node)?)));
     let mut claims = Vec::from_iter(lines.filter(|(_, line)| !line.slots.is_empty()));
-    claims.sort_by_key(|(node, line)| (roster.is_loner(*node), Reverse(line.epoch)));
+    claims.order_by_key(|(node, line)| (roster.is_loner(*node), Reverse(line.epoch)));
     claims
 }

@@ -7,6 +7,7 @@ use crate::what_if::evidence::count_field;
 use crate::what_if::trouble::cluster::roster::ClusterRoster;
 use crate::what_if::trouble::cluster::tables::slots_of;
 use slot::{SLOTS, SlotSet};
+use support::Order as _;
 
 /// Assigns the slots whose owner the keys or an outdated table suggest, and returns the rest.
 pub(super) fn assign_by_evidence(
@@ -42,7 +43,7 @@ fn assign_by_old_tables(layout: &mut [ShardPlace], roster: &ClusterRoster<'_>, f
     // A master that has replied without claiming a slot has given it up.
     let mut masters = Vec::from_iter(0..layout.len());
     masters.retain(|&i| layout[i].master.is_none());
-    masters.sort_by_key(|&i| roster.own_line(i).is_none());
+    masters.order_by_key(|&i| roster.own_line(i).is_none());
     for i in masters {
         for (_, line) in roster.lines(i) {
             let mut believed = slots_of(line);
