@@ -9,9 +9,10 @@ fn main() {
     enlarge_stack_on_windows();
     let level = env::var("OPT_LEVEL").expect("cargo names the level of optimisation");
     println!("cargo::rustc-env=SLOTSCOPE_OPT_LEVEL={level}");
-    // For the tests. `verify` has compiled the preloaded library if it names one.
+    // For the tests, which also try the library that `verify` preloads into real servers.
     println!("cargo::rustc-check-cfg=cfg(has_preload)");
-    if env::var("DEP_SLOTSCOPE_VERIFY_PRELOAD").is_ok() {
+    if let Ok(library) = env::var("DEP_SLOTSCOPE_VERIFY_PRELOAD") {
+        println!("cargo::rustc-env=SLOTSCOPE_PRELOAD={library}");
         println!("cargo::rustc-cfg=has_preload");
     }
 }

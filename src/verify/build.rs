@@ -29,5 +29,5 @@ fn main() {
         rustc.arg("-o").arg(format!("{out}/preload.so")).status().expect("the compiler starts");
     assert!(status.success(), "the preloaded library does not compile");
     println!("cargo::rustc-cfg=has_preload");
-    println!("cargo::metadata=preload=true");
+    println!("cargo::metadata=preload={out}/preload.so");
 }

@@ -15,7 +15,7 @@ use wire::Note;
 #[path = "../../../src/engine/real_server/wire.rs"]
 mod wire;
 
-const LIBRARY: &str = concat!(env!("OUT_DIR"), "/preload.so");
+const LIBRARY: &str = env!("SLOTSCOPE_PRELOAD");
 const SOURCE: &str = "tests/verify/preload/contracts.c";
 
 /// Each case, and the call that the library refuses in it.
