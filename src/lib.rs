@@ -9,6 +9,7 @@
 //! | `engine` | simulated deployments: [`scenario`], [`world`], [`explain`] | |
 //! | `lab` | experiments with many runs: [`lab`] | `engine` |
 //! | `terminal` | pictures of the player: [`tui`] | `engine` |
+//! | `program` | the command `slotscope`. It adds nothing to the library | `lab`, `terminal` |
 //!
 //! All features are enabled by default. For hash slots only, set `default-features = false`.
 //!
@@ -103,10 +104,10 @@
 
 #![deny(unsafe_code)]
 
-#[cfg(all(feature = "lab", feature = "terminal"))]
+#[cfg(feature = "program")]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
 mod cli;
-#[cfg(all(feature = "lab", feature = "terminal"))]
+#[cfg(feature = "program")]
 #[doc(hidden)]
 pub mod internal;
 
