@@ -1,7 +1,7 @@
 //! Limits on runs exported as a page, a picture or a recording. The limits are checked before the
 //! run starts.
 
-use engine::base::{Dur, Error, text};
+use engine::base::{Bilingual, Dur, Error, text};
 use engine::redis::tools::clients::{ClientSpec, workload::Load};
 use engine::world::plan::Plan;
 use support::grouped;
@@ -13,7 +13,7 @@ pub const MAX_COMMANDS: u64 = 100_000_000;
 
 /// Rejects a run that lasts too long or has too many client commands. `advice` tells the user how
 /// to shorten it.
-pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), Error> {
+pub(super) fn check(plan: &Plan, to: Dur, advice: Bilingual) -> Result<(), Error> {
     if to > MAX_TIME {
         let days = MAX_TIME.0 / Dur::secs(86_400).0;
         let message = text!(

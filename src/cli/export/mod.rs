@@ -14,7 +14,7 @@ use super::output;
 use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
 use super::sweep::{SweepOption, SweptPair};
-use engine::base::{Error, Lang, error, text, tr};
+use engine::base::{Bilingual, Error, Lang, error, text, tr};
 use learn::{PageSession as Session, page};
 use scenario::effect::Servers;
 use scenario::{Directives, Scenario, Secrets, Source};
@@ -136,7 +136,7 @@ fn export_sweep(args: &ExportArgs, sweep: &SweptPair) -> Result<(), Error> {
     note_ignored_directives(first);
     args.picture.destinations().check()?;
     for scenario in &sweep.scenarios {
-        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
+        length::check(&scenario.plan, scenario.script.end, earlier_end_hint())?;
     }
     let seed = args.seed.unwrap_or(first.seed);
     let mut receipt = Receipt::new();
@@ -165,7 +165,7 @@ fn check_outputs(args: &ExportArgs, scenario: &Scenario) -> Result<(), Error> {
         .reserve("--deploy", args.deploy.as_deref(), homes)
         .check()?;
     if args.html.is_some() {
-        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
+        length::check(&scenario.plan, scenario.script.end, earlier_end_hint())?;
     }
     if args.site.is_some() && !runs_in_browser(source) {
         return Err(error!(
@@ -191,8 +191,8 @@ fn missing_engine_error() -> Error {
     ))
 }
 
-fn earlier_end_hint() -> String {
-    tr!("give the scenario an earlier `end`", "把场景的 `end` 改早一些")
+fn earlier_end_hint() -> Bilingual {
+    text!("give the scenario an earlier `end`", "把场景的 `end` 改早一些")
 }
 
 /// Returns whether the scenario can run in a browser, where only built-in files are available.

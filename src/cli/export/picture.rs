@@ -198,7 +198,7 @@ impl PictureArgs {
         length::check(
             &scenario.plan,
             self.run_length(scenario)?,
-            &tr!("choose an earlier moment", "选一个更早的时刻"),
+            text!("choose an earlier moment", "选一个更早的时刻"),
         )
     }
 
