@@ -138,9 +138,11 @@ pub(super) fn why_absent(command: &str, option: &str) -> Option<String> {
         )),
         ("lab", "--compare" | "--report") => Some(tr!(
             "to compare with a recording, use `slotscope verify FILE --compare RECORDING`, which \
-             also takes --report. Write --simulated for --trials",
+             also takes --report. Write --simulated for --trials, or --simulated 100 if there was \
+             none. It has no --threads, and prints only text or JSON",
             "要与录制结果比较，请用 `slotscope verify FILE --compare RECORDING`，它也接受 --report。\
-             --trials 要改写为 --simulated"
+             --trials 要改写为 --simulated，原来没有 --trials 时请加上 --simulated 100。\
+             它没有 --threads，只能输出文字或 JSON"
         )),
         ("slot" | "slotscope", "--bench" | "--kernel") => Some(tr!(
             "to time slot hashing, use `slotscope bench [FILE]`, which also takes --kernel",
