@@ -148,7 +148,7 @@ fn unknown_name_help(name: &str) -> String {
     }
 }
 
-/// Like [`read_source`], for a text that has already been read from `path`.
+/// Like `read_source`, for a text that has already been read from `path`.
 pub fn source_of_text(
     path: &Path,
     support::Text { text, encoding }: support::Text,

@@ -34,7 +34,7 @@ pub struct Contact {
     pub id: Option<String>,
     /// The real id for which an earlier id of the simulated node stands.
     pub former_id: Option<String>,
-    /// The environment variable with the node's password, unless it is [`PASSWORD`].
+    /// The environment variable with the node's password, unless it is `PASSWORD`.
     pub password: Option<String>,
     pub is_sentinel: bool,
     /// Whether the process does not exist before a plan starts it.

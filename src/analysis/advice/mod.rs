@@ -148,7 +148,7 @@ pub enum Recommendation {
     Depends(Vec<RepairPlan>),
     /// No remedy is safe, and improves anything.
     NoRemedy,
-    /// The plans have a [`Hazard`].
+    /// The plans have a `Hazard`.
     Withheld,
 }
 

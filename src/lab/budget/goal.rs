@@ -100,7 +100,7 @@ impl MeasuredCost {
     }
 }
 
-/// Returns the index of the best timeout that [may meet](MeasuredCost::may_meet) a goal: the
+/// Returns the index of the best timeout that may meet a goal: the
 /// longest for a limit of the outage, and otherwise the one with the shortest outage.
 pub fn best_candidate(measured: &[MeasuredCost], goal: Goal) -> Option<usize> {
     let candidates = measured.iter().filter(|m| m.may_meet(goal)).map(|m| &m.cost);

@@ -59,7 +59,7 @@ impl Cost {
     }
 }
 
-/// A [`Cost`], with what is known about the runs that did not recover.
+/// A `Cost`, with what is known about the runs that did not recover.
 #[derive(Clone, Debug)]
 pub struct MeasuredCost {
     pub cost: Cost,
@@ -71,7 +71,7 @@ pub struct MeasuredCost {
     pub with_new_master: usize,
     /// Whether any run had a failover, or an outage that ended without one.
     pub has_result: bool,
-    /// The upper end of the 95% interval of [`Cost::false_per_week`].
+    /// The upper end of the 95% interval of `Cost::false_per_week`.
     pub false_per_week_at_most: f64,
     pub outage: Sample,
     pub phases: Vec<(&'static str, Sample)>,

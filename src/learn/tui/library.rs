@@ -21,7 +21,7 @@ pub struct Library {
     scenarios: OnceCell<Vec<(String, Scenario)>>,
     theme: Theme,
     keeper: Keeper,
-    /// See [`Model::is_still`].
+    /// See `Model::is_still`.
     pub is_still: bool,
     /// Makes the seed of an exam. Without it, an exam has the seed of its file.
     pub fresh_seed: Option<fn() -> u64>,

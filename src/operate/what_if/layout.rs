@@ -86,7 +86,7 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Applies a host map. See [`place`] for its format and its errors.
+    /// Applies a host map. See `place` for its format and its errors.
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<Error>> {
         let instances = self.members.iter_mut().map(|member| &mut member.instance);
         self.notes.extend(place(name, text, instances.collect())?);

@@ -9,7 +9,7 @@ pub struct Proof {
     pub served_again: usize,
 }
 
-/// Names the counts that [`super::rearrange::prove`] returns.
+/// Names the counts that `super::rearrange::prove` returns.
 impl From<(usize, usize)> for Proof {
     fn from((losses, served_again): (usize, usize)) -> Proof {
         Proof { losses, served_again }

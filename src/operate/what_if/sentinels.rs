@@ -157,7 +157,7 @@ impl Watch {
         Ok(watch)
     }
 
-    /// Applies a host map. See [`place`] for its format and its errors.
+    /// Applies a host map. See `place` for its format and its errors.
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<Error>> {
         let instances = self.processes.iter_mut().map(|process| &mut process.instance);
         self.notes.extend(place(name, text, instances.collect())?);

@@ -435,7 +435,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns whether outages are simulated on extracts instead of the whole cluster. See
-    /// [`super::extract`].
+    /// `super::extract`.
     pub fn uses_extracts(&self) -> bool {
         self.layout.members.len() > SMALL && !self.groups.is_empty()
     }

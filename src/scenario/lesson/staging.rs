@@ -51,7 +51,7 @@ pub struct Notch {
 /// The run of a notch.
 pub struct NotchRun {
     pub plan: Arc<Plan>,
-    /// The value of each [`Reading`], if the run has one.
+    /// The value of each `Reading`, if the run has one.
     pub numbers: Vec<Option<u64>>,
 }
 

@@ -8,7 +8,7 @@ use engine::base::{Error, error};
 use engine::check::{Invariant, InvariantResult, invariant};
 
 /// Violations that the user already knows about. A run shows one of them if it has a violation
-/// with the same [`Signature`].
+/// with the same `Signature`.
 #[derive(Clone, Debug, Default)]
 pub struct Known(BTreeSet<Signature>);
 

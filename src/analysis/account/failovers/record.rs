@@ -37,7 +37,7 @@ pub struct FailoverRecord {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
     Cluster(Box<ClusterDetails>),
-    /// Each attempt has the details, in [`AttemptRecord::leadership`].
+    /// Each attempt has the details, in `AttemptRecord::leadership`.
     Sentinel,
     /// `REPLICAOF NO ONE` or `FAILOVER`, without a cluster or sentinels.
     Command,

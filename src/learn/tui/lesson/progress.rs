@@ -102,7 +102,7 @@ impl Keeper {
     }
 }
 
-/// See [`Keeper::lesson_to_continue`].
+/// See `Keeper::lesson_to_continue`.
 pub fn lesson_to_continue() -> Option<u32> {
     Keeper(users_path()).lesson_to_continue()
 }

@@ -47,7 +47,7 @@ pub(crate) struct Permissions(pub(super) BTreeMap<String, Vec<String>>);
 /// Why the sentinels cannot promote a server, or why that is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hindrance {
-    /// `needs` are commands as ACL rules name them, such as `config|rewrite`, or [`HELLO`].
+    /// `needs` are commands as ACL rules name them, such as `config|rewrite`, or `HELLO`.
     Denied {
         user: String,
         needs: Vec<String>,

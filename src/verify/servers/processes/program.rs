@@ -23,7 +23,7 @@ pub struct Program {
 
 impl Program {
     /// Returns the server at `path`, or the installed redis-server if no path is given. The
-    /// installed server must be version [`VERSION`].
+    /// installed server must be version `VERSION`.
     ///
     /// # Errors
     /// If the server is not found, or the simulator doesn't support its version.
