@@ -1,9 +1,9 @@
 //! Names the events of the original run that lie between two branch points.
 
 use super::{Leap, Moment, Named, Question};
-use engine::base::{Dur, Lang, tr};
+use engine::base::{Dur, tr};
 use engine::check::{Outcome, Run};
-use engine::trace::text::{localized_headline, packet_kind};
+use engine::trace::text::{headline, localized_headline, packet_kind};
 use engine::trace::{Event, Fact, Level};
 use engine::world::World;
 
@@ -21,7 +21,7 @@ fn describe_event(w: &World, event: &Event) -> Named {
     Named {
         at_us: w.since_formed(event.at),
         host: w.names.host_name(event.host).to_string(),
-        text: Lang::En.scope(|| localized_headline(&event.fact, &w.names)),
+        text: headline(&event.fact, &w.names),
     }
 }
 
