@@ -125,6 +125,7 @@ step_tests() {
 }
 
 step_rest() {
+    # With fewer crates, cargo would choose other features, and compile again.
     without_tools cargo test --locked --no-fail-fast "${all_crates[@]}" --lib
     without_tools tests_of rest
 }

@@ -210,8 +210,7 @@ impl Steps {
             fact if format!("{fact:?}").starts_with("SlotMove")
                 || matches!(fact, Fact::DirtySlotsDeleted { .. }) =>
             {
-                let said = crate::base::Lang::En
-                    .scope(|| crate::trace::text::localized_headline(fact, names));
+                let said = crate::trace::text::headline(fact, names);
                 Some(format!("{} {said}", names.host(event.host)))
             }
             _ => None,
