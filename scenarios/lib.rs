@@ -295,6 +295,14 @@ mod tests {
         assert_eq!(have, found, "the lists of scenarios/lib.rs");
     }
 
+    /// The book offers these scenarios in WebAssembly, which has no Lua.
+    #[test]
+    fn no_scenario_in_a_menu_runs_a_script() {
+        for (path, text) in FILES {
+            assert!(!text.contains("EVAL"), "{path}");
+        }
+    }
+
     #[test]
     fn finds_scenarios_by_name() {
         let path = Some("@/cluster/chapter-cluster.toml".to_string());
