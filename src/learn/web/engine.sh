@@ -9,7 +9,9 @@ built=${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web
 new=$built/engine.js
 # Removes local paths from the engine.
 export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFLAGS:-}"
-cargo rustc --locked -p slotscope-learn --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown
+# Unless it compresses them, the linker pads each address in the code to five bytes.
+cargo rustc --locked -p slotscope-learn --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown \
+    -- -Clink-arg=--compress-relocations
 {
     printf 'window.SLOTSCOPE_ENGINE="'
     gzip -9 -n -c "$built/slotscope_learn.wasm" | base64 | tr -d '\n'
