@@ -42,6 +42,7 @@ fn utf_16(text: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_csv_from_every_spreadsheet() {
     let plain = count(&["--csv"], TABLE);
     assert_eq!(plain.report["keys"], 4);
@@ -197,6 +198,7 @@ fn reads_groups_saved_by_editors() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_same_keys_give_the_same_counts_in_every_format() {
     let list = b"foo\nbar\n{x}1\n{x}2\n{x}3\n\xFF\xFE\n";
     let lines = count(&[], list).report;

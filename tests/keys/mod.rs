@@ -22,10 +22,13 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     hot,
     lookup,
+    #[ignore = "not in the sample: .ci/run rest"]
     mistakes,
+    #[ignore = "not in the sample: .ci/run rest"]
     nodes,
     tables,
-    tags
+    #[ignore = "not in the sample: .ci/run rest"]
+    tags,
 ];
 
 fn slot() -> Command {

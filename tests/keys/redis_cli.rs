@@ -82,6 +82,7 @@ fn reads_recordings_of_valkey() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn numbers_in_a_plain_list_are_keys() {
     let shuffled = Vec::from_iter((1..=100).map(|n| (n * 37 % 100).to_string()));
     let sequence = Vec::from_iter((0..100).map(|n| n.to_string()));

@@ -33,7 +33,9 @@ use crate::support::program::{Output, output, program};
 use crate::support::transcript::transcripts;
 
 transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
     availability,
+    #[ignore = "not in the sample: .ci/run rest"]
     budget,
     changed_files,
     #[ignore = "not in the sample: .ci/run rest"]
@@ -51,10 +53,13 @@ transcripts![
     gate,
     #[ignore = "slow: .ci/run long"]
     harms,
+    #[ignore = "not in the sample: .ci/run rest"]
     metrics,
     #[ignore = "slow: .ci/run long"]
     next_failure,
+    #[ignore = "not in the sample: .ci/run rest"]
     options,
+    #[ignore = "not in the sample: .ci/run rest"]
     outage_reports,
     parts,
     #[ignore = "not in the sample: .ci/run rest"]
@@ -66,6 +71,7 @@ transcripts![
     stories,
     #[ignore = "slow: .ci/run long"]
     trial_ends,
+    #[ignore = "not in the sample: .ci/run rest"]
     versions,
     #[ignore = "slow: .ci/run slow"]
     answers,

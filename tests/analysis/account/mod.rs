@@ -22,6 +22,7 @@ fn assert_all(rule: &str, subjects: &[Subject], judge: impl Fn(&Subject) -> Vec<
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn built_in_scenarios_obey_the_laws() {
     assert_all("The account obeys its laws.", &Subject::built_in(50), laws::violations);
 }

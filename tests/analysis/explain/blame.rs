@@ -61,6 +61,7 @@ fn a_harmless_step_is_not_blamed() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_loss_names_both_faults_that_it_needs() {
     let steps = r#"
     client = [{ kind = "app", rate = 10 }]

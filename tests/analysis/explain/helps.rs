@@ -18,6 +18,7 @@ fn stays_within_its_budget_and_says_what_it_has_not_tried() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_answer_does_not_depend_on_the_threads() {
     let with_threads = |count| reruns("wait.toml", "60000", &["--threads", count]);
     let answer = with_threads("1");
@@ -36,6 +37,7 @@ fn readiness(settings: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn readiness_comes_from_a_kill_in_a_copy_of_the_world() {
     assert_eq!(
         readiness(&[]),

@@ -10,6 +10,7 @@ mod sentinel;
 use crate::support::transcript::transcripts;
 
 transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
     answer,
     by_command,
     causes,
@@ -17,11 +18,15 @@ transcripts![
     complete_causes,
     failed_attempts,
     held_up,
+    #[ignore = "not in the sample: .ci/run rest"]
     leftovers,
+    #[ignore = "not in the sample: .ci/run rest"]
     lost_writes,
     names,
     nothing_to_save,
+    #[ignore = "not in the sample: .ci/run rest"]
     other_version,
+    #[ignore = "not in the sample: .ci/run rest"]
     outages,
     #[ignore = "not in the sample: .ci/run rest"]
     own_times,

@@ -40,6 +40,7 @@ fn verdict(fault: &str, lost: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn nodes_that_are_gone_are_no_candidates() {
     let cut = r#"cut = { from = "n2", to = ["n1", "n3", "s1", "s2", "s3"] }"#;
     for fault in ["kill = 'n2'", "crash = 'n2'", "pause = 'n2'", cut] {

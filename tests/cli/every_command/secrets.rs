@@ -266,6 +266,7 @@ fn succeeds(dir: &Path, line: &str) -> Output {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn equal_secrets_stay_equal_and_their_text_changes_no_run() {
     let dir = inputs();
     let digest = |options: &str| {

@@ -7,7 +7,14 @@ mod long;
 use crate::support::program::{output, program};
 use crate::support::transcript::transcripts;
 
-transcripts![captions, pictures, settings, too_long, versions];
+transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
+    captions,
+    pictures,
+    settings,
+    too_long,
+    versions,
+];
 
 #[test]
 #[ignore = "slow: .ci/run slow"]

@@ -86,6 +86,7 @@ fn invented_addresses(text: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn no_output_has_an_invented_address() {
     let names = ["ipv6-cluster", "ipv6-sentinel", "names", "cluster-names", "moves-by-name"];
     for name in sweep::every(3, names) {

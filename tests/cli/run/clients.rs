@@ -152,6 +152,7 @@ fn ioredis_needs_a_timeout_of_its_own_to_leave_a_frozen_sentinel() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn some_libraries_retry_after_noreplicas() {
     let steps = "step = [
         { at = '1s', do.command = { node = 'n1', run = 'CONFIG SET min-replicas-to-write 3' } },

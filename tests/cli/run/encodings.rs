@@ -131,6 +131,7 @@ const NODES: &str = "\
 ";
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_host_maps_from_spreadsheets() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = |name: &str| dir.path().join(name);

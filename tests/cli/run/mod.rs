@@ -24,17 +24,20 @@ use crate::support::transcript::transcripts;
 
 transcripts![
     conf_files,
+    #[ignore = "not in the sample: .ci/run rest"]
     layout_mistakes,
     limits,
     log_levels,
     mixed_clusters,
     #[ignore = "slow: .ci/run long"]
     no_successor,
+    #[ignore = "not in the sample: .ci/run rest"]
     not_formed,
     #[ignore = "not in the sample: .ci/run rest"]
     one_address,
     #[ignore = "not in the sample: .ci/run rest"]
     operations,
+    #[ignore = "not in the sample: .ci/run rest"]
     outage_reports,
     replication_reports,
     routine_mistakes,
@@ -42,11 +45,14 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     settings,
     stuck_sentinels,
+    #[ignore = "not in the sample: .ci/run rest"]
     timeline,
     unclosed_quotes,
     upgrades,
+    #[ignore = "not in the sample: .ci/run rest"]
     watched_harms,
     useless_clients,
+    #[ignore = "not in the sample: .ci/run rest"]
     verdicts,
     waiting_mistakes,
     #[ignore = "slow: .ci/run slow"]

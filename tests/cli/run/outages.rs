@@ -26,6 +26,7 @@ fn a_second_fault_of_a_master_does_not_restart_the_clock() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_quick_handover_is_no_outage() {
     assert_eq!(seconds("run handover-then-kill.toml"), [(15, Some(20))]);
 }
@@ -38,6 +39,7 @@ fn a_successor_that_refuses_writes_does_not_end_the_outage() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn an_outage_that_has_ended_depends_on_neither_the_end_nor_later_writes() {
     let outages = |line| service(line)["outages"].clone();
     assert_eq!(outages("run kill.toml --set end=11s"), outages("run kill.toml"));

@@ -131,6 +131,7 @@ fn a_replica_lags_throughout_a_full_synchronisation_on_either_channel() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_declared_dataset_takes_as_long_as_a_stored_one() {
     let time_to_sync = |settings: &str, data: &str| {
         let run = json_of(&["end = '6s'", PAIR, data, EMPTIED], settings);

@@ -19,8 +19,9 @@ transcripts![
     host_maps,
     #[ignore = "slow: .ci/run long"]
     keys,
+    #[ignore = "not in the sample: .ci/run rest"]
     line_numbers,
-    scenarios
+    scenarios,
 ];
 
 const NODES: &str = include_str!("../../fixtures/inputs/typed/nodes.txt");
@@ -42,6 +43,7 @@ fn with_hosts(map: impl AsRef<[u8]>) -> Output {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_host_with_an_invisible_character_is_the_same_host() {
     let gated = |map: &str| {
         let mut words: Vec<&str> = WHAT_IF.split(' ').collect();
@@ -119,6 +121,7 @@ fn a_numbered_directive_is_no_setting_of_a_module() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn every_reader_of_pastes_enforces_both_limits() {
     let too_large = format!("{NODES}{}", " ".repeat(MAX_TEXT_BYTES));
     let too_long = format!("{NODES}{}", "\n".repeat(MAX_TEXT_LINES));

@@ -191,6 +191,7 @@ fn reads_or_names_lookalikes_in_host_maps() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_or_names_lookalikes_in_tables_of_nodes() {
     let names = ["10.0.0.4", "0c5f26fb31c0368e4d81d33d42036cd29963ab53", "slave", "5461-10922"];
     let nodes = marked(&NODES.replace("10.0.0.1:6379@16379", "10.0.0.4:6380@16380"), &names);
@@ -310,6 +311,7 @@ fn reads_or_names_lookalikes_in_known_violations() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn reads_or_names_lookalikes_in_options() {
     let scenario = r#"
 title = "t"

@@ -103,6 +103,7 @@ fn assert_nothing_lost(what: &str, outcome: &Outcome) {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn no_write_is_lost_if_a_master_dies_during_a_migration() {
     for dialect in &DIALECTS {
         let version = dialect.version;

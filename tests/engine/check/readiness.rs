@@ -53,6 +53,7 @@ impl Deployment {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn every_master_of_a_healthy_deployment_can_fail_over_at_any_lag() {
     for seed in 0..sweep::choose(20, 200) {
         let deployment = Deployment {

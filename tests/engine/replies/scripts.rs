@@ -48,6 +48,7 @@ fn refuses_the_first_write_of_a_script_if_the_disk_is_full() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn ends_an_endless_script_and_counts_its_time() {
     let mut cluster = Cluster::formed(PORTS, 7);
     cluster.ask(0, "CONFIG SET busy-reply-threshold 40");

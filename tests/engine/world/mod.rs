@@ -68,6 +68,7 @@ fn state(world: &World) -> State {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn runs_of_a_scenario_are_identical() {
     sweep::every(32, files()).par_iter().for_each(|file| compare_runs(file));
 }

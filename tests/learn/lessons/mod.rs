@@ -21,6 +21,7 @@ transcripts![
     learn,
     #[ignore = "not in the sample: .ci/run rest"]
     list,
+    #[ignore = "not in the sample: .ci/run rest"]
     replay,
 ];
 
@@ -68,6 +69,7 @@ fn lessons_are_numbered_without_a_gap() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn every_question_has_an_answer_in_the_run() {
     for AnsweredLesson { name, scenario, truths } in answered_lessons() {
         assert!(!truths.is_empty(), "{name}");

@@ -219,6 +219,7 @@ fn requests_past_a_limit_are_refused() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_bad_request_does_not_end_the_server() {
     let (_dir, server) = sandbox();
     let _run = server.open_run("a");

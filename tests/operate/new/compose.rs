@@ -56,6 +56,7 @@ fn translates_anchors_commands_and_copies() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_password_that_is_not_known_is_no_mistake_but_a_missing_one_is() {
     let unknown = SENTINEL.replace("--requirepass hunter2", "--requirepass ${NOT_SET_HERE}");
     from(&unknown).has(&["A password that is not known equals"]);
@@ -167,6 +168,7 @@ fn dot_env_may_have_any_line_ends() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn knows_the_variables_of_bitnami_images() {
     let compose = "
 services:
@@ -255,6 +257,7 @@ fn finds_the_nodes_of_a_cluster_by_name_address_and_published_port() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn follows_the_usual_forms_of_shell_scripts() {
     for script in [
         "echo 'repl-timeout 7' > r.conf",

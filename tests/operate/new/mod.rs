@@ -27,6 +27,7 @@ transcripts![
     left_out,
     #[ignore = "not in the sample: .ci/run rest"]
     mixed_versions,
+    #[ignore = "not in the sample: .ci/run rest"]
     options,
     #[ignore = "slow: .ci/run long"]
     rejected_lines,

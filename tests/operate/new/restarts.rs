@@ -43,6 +43,7 @@ fn answer(compose: &str, command: &str) -> Output {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_killed_master_comes_back_when_its_policy_says() {
     const SWARM: &str = "placement: { constraints: [node.role == worker] }";
     let at_once = Some(Dur::ms(500));
@@ -101,6 +102,7 @@ services:
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_standard_kill_keeps_the_policy_and_other_faults_do_without_it() {
     for compose in [ALWAYS, CLUSTER] {
         for command in ["run s.toml -q", "run s.toml -q --set fault=kill --seed 2"] {

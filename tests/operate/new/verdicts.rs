@@ -101,6 +101,7 @@ fn every_project_with_a_mistake_has_its_cause_here() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_mistake_that_cannot_be_simulated_is_an_error() {
     let dir = tempfile::tempdir().expect("a folder");
     for (project, cause) in REFUSED {
@@ -128,6 +129,7 @@ fn every_command_names_a_simulated_mistake() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_restarted_master_has_its_data_or_wipes_its_replicas() {
     for project in projects().iter().filter(|project| is_restarted(project)) {
         let loses_data = project.starts_with("wipe-");

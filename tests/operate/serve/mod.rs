@@ -100,6 +100,7 @@ fn text(value: &Value) -> String {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_failover_takes_seconds_and_loses_nothing() {
     let served = Served::start(&[]);
     let seeds = [format!("redis://127.0.0.1:{}", served.port + 1)];

@@ -138,6 +138,7 @@ fn a_stopped_program_answers_no_request_that_follows_the_signal() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn data_survives_every_kind_of_exit() {
     let shims = Installation::new();
     let port = shims.port();

@@ -5,6 +5,7 @@ use operate::Layout;
 use super::NODES;
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn no_cut_inside_a_line_gives_a_layout() {
     for end in 1..NODES.len() {
         let (kept, lost) = NODES.split_at(end);

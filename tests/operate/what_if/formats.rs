@@ -38,6 +38,7 @@ fn names_the_version_whose_rules_apply() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn json_is_the_same_in_both_languages() {
     for file in ["check-by-loopback.txt", "open-slot.nodes", "two-machines.txt", "empty-runid.raw"]
     {

@@ -23,11 +23,13 @@ transcripts![
     #[ignore = "not in the sample: .ci/run rest"]
     drills,
     hosts,
+    #[ignore = "not in the sample: .ci/run rest"]
     incomplete,
     #[ignore = "slow: .ci/run long"]
     known_trouble,
     #[ignore = "not in the sample: .ci/run rest"]
     lost_master,
+    #[ignore = "not in the sample: .ci/run rest"]
     mistakes,
     #[ignore = "not in the sample: .ci/run rest"]
     mixed_versions,
@@ -35,21 +37,27 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     no_plan,
     noted,
+    #[ignore = "not in the sample: .ci/run rest"]
     one_table,
+    #[ignore = "not in the sample: .ci/run rest"]
     partial_masters,
     partial_sentinels,
+    #[ignore = "not in the sample: .ci/run rest"]
     partial_slots,
     pastes,
     #[ignore = "not in the sample: .ci/run rest"]
     permissions,
     #[ignore = "not in the sample: .ci/run rest"]
     readiness,
+    #[ignore = "not in the sample: .ci/run rest"]
     refusals,
     #[ignore = "not in the sample: .ci/run rest"]
     roles,
     #[ignore = "slow: .ci/run long"]
     scenarios,
+    #[ignore = "not in the sample: .ci/run rest"]
     sentinel_formats,
+    #[ignore = "not in the sample: .ci/run rest"]
     sentinel_layout,
     single_replies,
     #[ignore = "slow: .ci/run slow"]

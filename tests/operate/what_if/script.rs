@@ -179,6 +179,7 @@ fn the_script_does_not_start_a_master_without_files_unasked() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn the_script_expects_no_role_of_replicas_that_a_sentinel_chooses_from() {
     let outage = Outage::new(NO_QUORUM);
     let script = fs::read_to_string(outage.folder.path().join("plan.sh")).expect("a file");

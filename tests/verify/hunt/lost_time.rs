@@ -70,6 +70,7 @@ fn the_protocol_working_as_designed_loses_no_time() {
 }
 
 #[test]
+#[ignore = "not in the sample: .ci/run rest"]
 fn a_slot_move_may_pause_writes_while_its_data_is_on_the_way() {
     let slow = format!(
         r#"

@@ -25,11 +25,15 @@ use crate::support::transcript::transcripts;
 use testkit::sweep;
 
 transcripts![
+    #[ignore = "not in the sample: .ci/run rest"]
     continued,
+    #[ignore = "not in the sample: .ci/run rest"]
     durations,
+    #[ignore = "not in the sample: .ci/run rest"]
     format_1,
     #[ignore = "slow: .ci/run long"]
     options,
+    #[ignore = "not in the sample: .ci/run rest"]
     other_search,
     #[ignore = "slow: .ci/run slow"]
     findings,
